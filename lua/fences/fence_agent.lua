@@ -57,11 +57,12 @@ function fence_agent.from_xml(element, list)
         end
         targets[node], owners[key] = target, node.name
     end
-    local name = options.agent and options.agent:match "[^/]*$" or "fence agent"
+    local name = (options.agent or "fence agent"):match "[^/]*$"
+    local secret_parameter = options.secret_parameter or "password"
     return power_switch.make_fence(element, list, power_switch.from_program(name, options.timeout or TIMEOUT,
         function(node, verb)
             local target = targets[node]
-            local parameter = target.secrets and (options.secret_parameter or "password") or ""
+            local parameter = target.secrets and secret_parameter or ""
             return { command = { "sh", "-c", SCRIPT, "sh", target.agent, verb, parameter }, input = target.input,
                 secrets = target.secrets }
         end))

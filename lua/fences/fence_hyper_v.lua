@@ -17,7 +17,11 @@ local function read_machine(element, node)
             fence_levels.raise_xml_error(element, '<set name=%q>: the name must be "host" or "vm"', name)
         end
     end
-    local host = settings.host or not next(element.hosts, first) and first
+    local has_one_host = next(element.hosts, first) == nil
+    local host = settings.host
+    if not host and has_one_host then
+        host = first
+    end
     if not first then
         fence_levels.raise_xml_error(element, 'add <host name="…" address="…"> with a <winrm>; see baton-fencing(7)')
     elseif not host then

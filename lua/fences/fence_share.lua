@@ -47,7 +47,10 @@ local function are_addresses_unreachable(list)
         end
         was_probed = was_probed or not result.unknown
     end
-    return was_probed, not was_probed and "can't probe the floating address: " .. results[1].detail or nil
+    if not was_probed then
+        return false, "can't probe the floating address: " .. results[1].detail
+    end
+    return true
 end
 
 -- Returns a function that ensures that no client can still reach a node, and that function's timeout.
@@ -70,7 +73,8 @@ end
 -- after a stop, and would flush them over the new active node's files. SMB on Windows writes through.
 local function has_rebooted(list, node)
     local boot, last = list:get_boot(node), list:get_start_record().share_boots[node.name]
-    return remote.is_windows(node) or boot ~= nil and last ~= nil and boot ~= last
+    local has_new_boot = boot ~= nil and last ~= nil and boot ~= last
+    return has_new_boot or remote.is_windows(node)
 end
 
 -- The share access probe queries the file server, so it notices if an administrator has removed the firewall rule.
@@ -81,8 +85,11 @@ local function make_access_probe(list, server)
             if result.ok or not list:get_start_record().share_boots[node.name] then
                 save_boot_id(list, node)
             end
-            return remote.to_yes_no(result, NO, { yes = "the node has access", no = "the node is cut off the share"
-                .. (has_rebooted(list, node) and "" or " until it has rebooted: reset it") })
+            local words = { yes = "the node has access", no = "the node is cut off the share" }
+            if not has_rebooted(list, node) then
+                words.no = words.no .. " until it has rebooted: reset it"
+            end
+            return remote.to_yes_no(result, NO, words)
         end }
 end
 
@@ -95,13 +102,17 @@ local function restore_access(list, server, node)
     end
     if not remote.is_windows(node) then
         local result = node:exec { command = remote.shell(IS_UNMOUNTED, group.share), timeout = 10 }
-        if not result.ok then
-            return false, result.code == 3 and "the share is still mounted: reset the node"
-                or remote.format_error(result)
+        if result.code == 3 then
+            return false, "the share is still mounted: reset the node"
+        elseif not result.ok then
+            return false, remote.format_error(result)
         end
     end
     local result = file_server.run_script(server, node, "give")
-    return result.ok, not result.ok and remote.format_error(result) or nil
+    if not result.ok then
+        return false, remote.format_error(result)
+    end
+    return true
 end
 
 local function make_unfence_remediation(list, server)
@@ -178,14 +189,20 @@ function fence_share.from_xml(element, list)
         end
         save_boot_id(list, node)
         local result = file_server.run_script(server, node, "cut")
-        return result.ok, result.ok and "the node is cut off the share" or remote.format_error(result)
+        if not result.ok then
+            return false, remote.format_error(result)
+        end
+        return true, "the node is cut off the share"
+    end
+    local checks = { file_server.make_check(server) }
+    if group.floating and not remote.is_windows(group.nodes[1]) then
+        table.insert(checks, neighbours.make_check(list))
     end
     return { action { name = "cut off the share", deadline = client_timeout + server.timeout + 1,
         run = block_access },
         probes = { share_access = make_access_probe(list, server) },
         remediation = { make_unfence_remediation(list, server) },
-        checks = { file_server.make_check(server),
-            not remote.is_windows(group.nodes[1]) and group.floating and neighbours.make_check(list) or nil } }
+        checks = checks }
 end
 
 return fence_share

@@ -193,11 +193,6 @@ function SelfFence:is_fully_armed(node)
     return is_valid and is_held and self.nodes[node].armed_at > -math.huge
 end
 
---- Returns true if self-fencing is about to be armed on the active node, which also installs its stop script.
-function SelfFence:is_arming(node)
-    return not (node.is_controller or group.paused or self:is_fully_armed(node))
-end
-
 -- Returns the node's lease with an unrevoked lease number, once that number is durable in the journal.
 function SelfFence:persist_lease(node)
     local record = self.list:get_start_record()

@@ -37,7 +37,10 @@ local function call_status_function(r, node)
     if state == nil and not guard_text.lacks_return(r.status) then
         return nil, detail or "no answer"
     end
-    local status = type(state) == "string" and status_request.parse_line(("%s: %s"):format(state, detail or ""))
+    local status
+    if type(state) == "string" then
+        status = status_request.parse_line(("%s: %s"):format(state, detail or ""))
+    end
     if not status then
         resource_command.reject_result(r.status,
             ('the status of %s must return a state such as "running" or "stopped", not %s'):format(r.name, state))

@@ -1,6 +1,7 @@
 --- Ends a second instance of the service. It is killed, because an orderly stop would write to the data of the first.
 
 local listeners    = require "listeners"
+local permit       = require "permit"
 local remote       = require "remote"
 local resource     = require "resource"
 local tables       = require "tables"
@@ -22,7 +23,8 @@ function eviction.is_due(list, i, node)
     end
     for _, other in ipairs(group.nodes) do
         local runs_it = other.running and list:get_state(other, i) ~= "stopped"
-        if other ~= node and not other.clear and (other.owns_group or runs_it) then
+        local has_claim = other.owns_group or runs_it
+        if other ~= node and not other.clear and has_claim then
             return true
         end
     end
@@ -66,7 +68,7 @@ function eviction.make_stop(list, i, stop)
         local needs_kill = is_kill_step or list:get_state(node, i) ~= "stopped"
         local verb = needs_kill and "kill" or "stop"
         -- evict.sh kills a unit's processes. The unit's kill command would also kill its ExecStop.
-        local is_unit = r.unit and (r.kind == "unit" or r.kind == "commands")
+        local is_unit = permit.is_unit(r)
         local request = r[verb]
         if is_unit and not is_kill_step then
             request = r.stop

@@ -41,7 +41,10 @@ end
 ---@return { own: true?, other: true?, state: string?, detail: string? }  neither flag: Baton can't tell
 function listeners.identify(list, r, node)
     local result = send_request(list, r, node, "identify", { timeout = TIMEOUT, query = r.sim_name .. ".listener" })
-    return result.ok and status_request.parse_line(result.out) or {}
+    if not result.ok then
+        return {}
+    end
+    return status_request.parse_line(result.out) or {}
 end
 
 --- Ends the listener on the port of a stopped resource if it is provably the service. Waits.

@@ -41,12 +41,12 @@ end
 --- Runs the hook that is due after a status check, if any, and logs a failure. Waits, but not for a slow hook.
 ---@param list ResourceList
 ---@param node Node
----@param event "gain"|"loss"|false|nil  gain: the node owns the group and all resources run; loss: no resource runs
+---@param event "gain"|"loss"  gain: the node owns the group and all resources run; loss: no resource runs
 ---@param timeout number  seconds
 function node_hooks.dispatch(list, node, event, timeout)
     local set = list.settings
     local has_hooks = set.on_gain or set.on_loss
-    if has_hooks and event and event ~= last_event[node] then
+    if has_hooks and event ~= last_event[node] then
         last_event[node] = nil -- Clear the cached name of the last hook first: the request may be cancelled.
         local result = run_hook(set, node, event, timeout)
         if not result.unknown then

@@ -1,4 +1,4 @@
---- Builds the report of a node: what one status check has found. The engine judges it (core/engine/group/health/condition.c).
+--- Builds the report of a node: what one status check has found. The engine's condition table judges it.
 
 local remote         = require "remote"
 local resource       = require "resource"
@@ -75,7 +75,10 @@ local function fetch_node_line(list, node, report, periodic)
     if result.unknown then
         return
     end
-    local line = result.ok and status_request.parse_line(status_request.split_output(result.out)[1] or "")
+    local line
+    if result.ok then
+        line = status_request.parse_line(status_request.split_output(result.out)[1] or "")
+    end
     cache.shuts_down = line and line.state == "stopped"
     cache.node_line_at = now() + NODE_LINE_EVERY
     if line then

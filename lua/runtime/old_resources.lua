@@ -5,7 +5,7 @@
 ---
 ---   changed   The entry stays in its slot with its recorded commands.
 ---   removed   The entry is retired: it joins the previous slot and stops with it, but is never started or required.
----   added     An entry is recorded, and remediation.start_added starts the resource.
+---   added     An entry is recorded, and a repair (repairs.lua) starts the resource.
 ---   replaced  A removed and an added resource may be the same service on the same data. So nothing is retired or
 ---             added, and the old list is used instead of the new one. The same applies to a changed order.
 ---
@@ -391,8 +391,8 @@ function Old:merge_status(i, configured)
     -- An operator may have stopped the earlier configuration's resource and started the current one by hand.
     self.runs_current[i] = result.state == "stopped" and self:is_change_pending(i) and has_processes(configured[i])
     result.unready = configured[i].unready
-    result.awaits_move = not has_processes(configured[i])
-        and not find_first(self.entries, function(e) return e.index == i end)
+    local is_recorded = find_first(self.entries, function(entry) return entry.index == i end)
+    result.awaits_move = not is_recorded and not has_processes(configured[i])
     return self.runs_current[i] and configured[i] or result
 end
 
@@ -444,7 +444,8 @@ function Old:start_recorded(i, timeout, is_ready)
     self.start_failed = false
     for _, entry in ipairs(self.slots[i]) do
         if is_in_use(entry) then
-            done, why = resource.start(entry.resource, self.node, timeout, entry.index == i and is_ready or nil)
+            local has_probes = entry.index == i
+            done, why = resource.start(entry.resource, self.node, timeout, has_probes and is_ready)
             if not done then
                 self.start_failed = done == false
                 break
@@ -452,6 +453,11 @@ function Old:start_recorded(i, timeout, is_ready)
         end
     end
     return done, why
+end
+
+local function has_status(r, node)
+    local state = resource.status(r, node)
+    return state ~= nil and state ~= "unknown"
 end
 
 --- Stops or kills the resources of an earlier configuration that take the place of the configured resource `i`, and
@@ -470,7 +476,7 @@ function Old:stop_recorded(stop, i, timeout)
     for place = #slot, 1, -1 do
         local entry = slot[place]
         -- The programs of an already replaced resource may no longer exist.
-        local is_gone = entry.ended and (resource.status(entry.resource, self.node) or "unknown") == "unknown"
+        local is_gone = entry.ended and not has_status(entry.resource, self.node)
         if not is_gone then
             done, why = stop(entry.resource, self.node, timeout)
             if not done then

@@ -7,7 +7,10 @@ local resource_ports = {}
 
 -- Returns the TCP ports of the resources, each with the index (`slot`) of the resource that may listen on it.
 local function list_uses(list, old)
-    local uses = old and old:list_removed_ports() or {}
+    local uses = {}
+    if old then
+        uses = old:list_removed_ports()
+    end
     for i, r in ipairs(list) do
         if r.port then
             table.insert(uses, { slot = i, port = r.port, is_shared = r.shared_port })

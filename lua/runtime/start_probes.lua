@@ -67,7 +67,9 @@ local function run_probe(list, name, node, may_be_rejected)
     local ok, detail, _, is_rejected = list.host.run_probe(p, node)
     local seconds = now() - began
     local is_blocked = may_be_rejected and is_rejected
-    local is_dropped = seconds >= 0.99 * (p.timeout or 1) and seconds < 0.99 * (p.response_timeout or 0)
+    local has_timed_out = seconds >= 0.99 * (p.timeout or 1)
+    local has_awaited_response = seconds >= 0.99 * (p.response_timeout or 0)
+    local is_dropped = has_timed_out and not has_awaited_response
     local has_no_connection = is_blocked or is_dropped
     if ok == false and p.kind ~= "ssh" and has_no_connection then
         ok = list.host.confirm_probe(p, node)

@@ -60,11 +60,15 @@ end
 local function find_resource(list, node)
     local trusts_permit = permit.is_permanent(node) and #list_unguarded_disks(list) == 0
     for _, r in ipairs(list:list_started(node, true)) do
-        local command = not (trusts_permit and permit.guards(r)) and make_command(r, list, "has")
-        local result = command
-            and node:exec { command = command, query = "disabled at boot", timeout = autostart.TIMEOUT }
-        if result and not result.ok then
-            return result.code == 3 and r.name or nil
+        local is_guarded = trusts_permit and permit.guards(r)
+        local command = not is_guarded and make_command(r, list, "has")
+        if command then
+            local result = node:exec { command = command, query = "disabled at boot", timeout = autostart.TIMEOUT }
+            if result.code == 3 then
+                return r.name
+            elseif not result.ok then
+                return nil
+            end
         end
     end
     return false
@@ -104,8 +108,10 @@ function autostart.explain_risk(list, node)
     local name = (list:get_start_record().power[node.name] or {}).autostart
     if name == nil then
         return "it is not known whether the service would start at boot"
+    elseif name then
+        return name .. " would start at boot"
     end
-    return name and name .. " would start at boot" or nil
+    return nil
 end
 
 --- Returns the check that no resource starts at boot: after a reboot it would run on a standby until Baton stops it.

@@ -42,13 +42,23 @@ for _, node in ipairs(group.nodes) do
     files[node] = { install_at = -math.huge, change_at = -math.huge }
 end
 
+--- Returns true if the resource is a systemd unit or an init script.
+---@param r Resource
+---@return boolean
+function permit.is_unit(r)
+    local has_unit_kind = r.kind == "unit" or r.kind == "commands"
+    return has_unit_kind and r.unit ~= nil
+end
+
 --- Returns true if the resource is a unit or an init script that gets a drop-in. A policy's own commands would neither
 --- grant nor revoke the permit.
 ---@param r Resource
 ---@return boolean
 function permit.guards(r)
-    local is_unit = r.unit ~= nil and (r.kind == "unit" or r.kind == "commands")
-    return is_unit and r.exclusive and (r.origin or origin.find(r)) ~= nil
+    if not (permit.is_unit(r) and r.exclusive) then
+        return false
+    end
+    return (r.origin or origin.find(r)) ~= nil
 end
 
 local function list_required_units(list)
@@ -176,7 +186,10 @@ local function install(list, node, change, stamp, timeout)
     state.install_at = schedule_retry(result, "install Baton's files", node)
     state.is_current = result.ok and units == format_units(list, node)
     state.is_permanent = result.ok and result.out:find "permanent" ~= nil
-    state.failure = has_error(result) and remote.format_error(result) or nil
+    state.failure = nil
+    if has_error(result) then
+        state.failure = remote.format_error(result)
+    end
 end
 
 -- Missing files are installed at once. Files that may only be out of date wait until the servers have time.
@@ -186,7 +199,8 @@ local function is_install_due(list, node, report, periodic)
     elseif report.incomplete then
         return true
     end
-    local is_outdated = not files[node].is_current or periodic and report.reloaded
+    local was_reloaded = periodic and report.reloaded
+    local is_outdated = not files[node].is_current or was_reloaded
     return is_outdated and not list.host.has_busy_server()
 end
 
@@ -226,7 +240,8 @@ function permit.prepare_start(list, node, timeout)
     local state = files[node]
     local has_failed = state.install_at > now() + RETRY_UNANSWERED
     local runs_commands = tables.find(list, function(r) return type(r.status) == "table" end)
-    if runs_commands and not (remote.is_windows(node) or state.is_current or has_failed) then
+    local needs_files = runs_commands and not remote.is_windows(node)
+    if needs_files and not state.is_current and not has_failed then
         install(list, node, list:has_data_writer() and "grant" or "keep", "", timeout)
     end
 end

@@ -26,12 +26,13 @@ end
 -- Returns the script that corrects the start type of a service, and its effect; nil if there is nothing to correct.
 local function choose_repair(status, is_owner)
     local start_type, is_running = status.start_type, status.state == "running"
+    local can_start = start_type == AUTOMATIC or start_type == MANUAL
     if is_owner then
         local lacks_permit = start_type == DISABLED and is_running
         if lacks_permit or start_type == AUTOMATIC then
             return GRANT, "permit.grant"
         end
-    elseif not is_running and (start_type == AUTOMATIC or start_type == MANUAL) then
+    elseif can_start and not is_running then
         return REVOKE, "permit.revoke"
     end
 end

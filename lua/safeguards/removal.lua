@@ -20,10 +20,13 @@ function removal.survey(list, node, timeout)
     local runs = false
     deadline(timeout * 0.35, function() -- A status that hangs must not prevent the removal.
         for _, r in ipairs(list) do
-            runs = runs or r.exclusive and resource.status(r, node) == "running"
+            if r.exclusive and resource.status(r, node) == "running" then
+                runs = true
+                return
+            end
         end
     end)
-    return runs == true
+    return runs
 end
 
 --- Disarms self-fencing on the node, and hands its units or services back to the system. Waits.

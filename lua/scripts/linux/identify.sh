@@ -88,7 +88,8 @@ select_below() {
 # Sets $used to the data that the process $1 uses, with its descendants and its container. Fails if that is incomplete.
 find_used_data() {
     used='' is_complete=true
-    [ -n "$data" ] && readlink "/proc/$1/cwd" >/dev/null || return
+    [ -n "$data" ] || return
+    readlink "/proc/$1/cwd" >/dev/null || return
     resolve_data || is_complete=false
     find_container "$1" || is_complete=false
     links=$(for pid in $tree; do printf '%s\n' "/proc/$pid/cwd" "/proc/$pid"/fd/*; done | xargs readlink)
@@ -158,7 +159,10 @@ judge_all() {
 # Prints the status line for the gravest verdict. A name has no characters that could change the line's meaning.
 print_verdict() {
     set -- $(for verdict in own unsure other; do echo "$findings" | grep "^$verdict "; done)
-    [ $# -gt 0 ] || { echo 'stopped: nobody listens' && return; }
+    if [ $# = 0 ]; then
+        echo 'stopped: nobody listens'
+        return
+    fi
     flag=" $1" process='a process'
     name=$(tr -cd 'A-Za-z0-9 ._:/@+-' <"/proc/$3/comm") && process="pid $3 ($name)"
     echo "$2${flag% unsure}: $process"
