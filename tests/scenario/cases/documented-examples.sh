@@ -1,10 +1,11 @@
 #!/bin/bash
 # The three shortest ways to describe a group: resources in XML, a requirement in XML, and a policy in Lua. None has
-# priorities or settings. In each, a service that fails for good is moved, and moves back after its repair.
+# priorities or settings. In each, a service that fails for good is moved. Only a service that runs on the standby too
+# can prove its repair there, and move back.
 # shellcheck source=tests/scenario/cases/common
 . "$(dirname "$0")/common"
 
-# check_group FAULT ELEMENTS
+# check_group FAULT ELEMENTS LAST_NODE MOVES
 check_group() {
     cat >baton.xml <<END
 <baton>
@@ -22,16 +23,16 @@ return scenario "the service fails for good" {
     at(200, allow_start_stop "server01"),
     expect.active("server01", { from = 20, to = 59 }),
     expect.serves("server02", { from = 130, to = 650 }),
-    expect.active("server01", { at = 1000 }),
-    expect.moves { exactly = 2 },
+    expect.active("$3", { at = 1000 }),
+    expect.moves { exactly = $4 },
     ends(1000),
 }
 END
 }
 
 address='<address ip="192.0.2.100/24" interface="eth0"/>'
-check_group hang_service "<resources>$address<unit name='apache2.service' port='80'/></resources>"
-check_group hang_service "<require unit='haproxy.service' port='80'/><resources>$address</resources>"
+check_group hang_service "<resources>$address<unit name='apache2.service' port='80'/></resources>" server02 1
+check_group hang_service "<require unit='haproxy.service' port='80'/><resources>$address</resources>" server01 2
 cat >policy.lua <<'END'
 local address, systemd = require "address", require "systemd"
 local remediation = require "remediation"
@@ -46,4 +47,4 @@ return policy {
     },
 }
 END
-check_group crash_service "<resources>$address</resources><share path='/srv/db'/><policy file='policy.lua'/>"
+check_group crash_service "<resources>$address</resources><share path='/srv/db'/><policy file='policy.lua'/>" server02 1

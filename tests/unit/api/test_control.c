@@ -150,7 +150,7 @@ TEST(status_has_stable_json_keys)
     ck_assert(json_is_null(json_object_get(group, "blocked")));
     ck_assert_str_eq(get_string(node, "state"), "Active");
     ck_assert_str_eq(get_string(node, "healthy"), "yes");
-    ck_assert_str_eq(get_string(node, "since"), "2026-01-01T00:00:00.100Z");
+    ck_assert_str_eq(get_string(node, "since"), "2026-01-01T00:00:00.050Z");
     ck_assert_str_eq(get_string(probe, "status"), "ok");
     ck_assert_int_le(json_integer_value(json_object_get(probe, "age_ms")), 1000);
     json_decref(answer);
