@@ -10,11 +10,11 @@ here=$(cd "$(dirname "$0")" && pwd)
 ip link add nlb-monitor type veth peer name nlb-switch && ip link set nlb-monitor up || exit 2
 
 LUA_PATH=$(printf '%s?.lua;' "$here"/../../../lua/{,*/}) exec lua5.4 - <<'END'
-package.loaded.remote, package.loaded.powershell = {}, {}
+package.loaded.remote, package.loaded.powershell, package.loaded.resource = {}, {}, {}
 function script_file(name) return io.open(package.path:match "^[^?]*" .. "scripts/" .. name):read "a" end
 group, param = { name = "mail", addresses = { { ip = "10.9.0.100" } } }, {}
 action = function() end
-probe = { custom = function(spec) return spec.run end }
+probe = { custom = function(spec) return spec end }
 function exec(request)
     local words = {}
     for i, word in ipairs(request.command) do
@@ -26,7 +26,7 @@ function exec(request)
     return { ok = code == 0, failed = code ~= 0, code = code, out = out }
 end
 
-local run, passed, failed = require("nlb").address_probe { every = 5 }, 0, 0
+local run, passed, failed = require("nlb").address_probe { every = 5 }.run, 0, 0
 for _, case in ipairs {
     { false, true, "no other machine is seen with the address 10.9.0.100" },
     { "52:54:00:00:00:01", true, "no other machine is seen with the address 10.9.0.100" }, -- it may be a router's
