@@ -37,7 +37,7 @@ ensure_on() { lab_is_on "$1" || lab_power_on "$1"; }
 # A fenced server stays off until the other one serves.
 has_recovered() { # RECORDS: the number of acknowledged records when the fault ended
     { lab_client_writes || ! lab_status '.move != null'; } && lab_each ensure_on &&
-        [ "$(count_records)" -ge $(($1 + 5)) ] && lab_each level_has_booted && lab_all_well "$(lab_address_owner)"
+        [ "$(count_records)" -ge $(($1 + 5)) ] && lab_each level_has_booted && lab_has_standbys "$(lab_address_owner)"
 }
 count_records() { wc -l <"$LAB_DIR/evidence/acknowledged"; }
 

@@ -11,7 +11,7 @@ RANDOM=${BATON_SEED:-1}
 # A fenced server stays off until somebody switches it on.
 ensure_on() { lab_is_on "$1" || lab_boot "$1"; }
 # Either server may be active: each unplanned move delays the next failback further.
-has_recovered() { lab_each ensure_on && { lab_all_well server01 || lab_all_well server02; }; }
+has_recovered() { lab_each ensure_on && { lab_has_standbys server01 || lab_has_standbys server02; }; }
 
 probes() { # prints "PROBE@NODE COUNT" lines
     lab_baton check --format prometheus | sed -n 's/^baton_probe_observations_total{\(.*\)} \(.*\)/\1 \2/p' | awk '{

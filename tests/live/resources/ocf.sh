@@ -113,7 +113,7 @@ require "the group moves back although a resource that never started is not inst
 heal
 
 configure "$(agent a '<set name="word" value="new"/>')$(agent b)" && lab_baton reload
-require "after an edit" wait_for 90 lab_all_well server02
+require "after an edit" wait_for 90 lab_has_standbys server02
 require "... a move" lab_baton failback --wait
 check "... stops with the old parameters" lab_on server02 sh -c 'grep "^a stop" /run/calls | tail -n 2 | grep "se cret"'
 check "... and starts with the new ones" calls server01 'a start 0 1[12].000 new'
