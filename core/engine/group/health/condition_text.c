@@ -66,6 +66,13 @@ static void append_probe(struct text_buffer *out, const struct group *g, int nod
     }
 }
 
+static void append_failed_probe(
+    struct text_buffer *out, const struct group *g, int node, int resource)
+{
+    text_append(out, "does not work: ");
+    append_probe(out, g, node, condition_find_failed_probe(g, node, resource));
+}
+
 static void append_crash(struct text_buffer *out, const struct group *g, int node, int resource)
 {
     const struct group_resource_status *report = &g->node[node].status.resource[resource].status;
@@ -92,6 +99,8 @@ const char *condition_format_reason(
     case CONDITION_ROW_NO_REPORT:
         if (has_failed) {
             text_append(&out, "is on a silent server");
+        } else if (condition_awaits_report(g, node, resource)) {
+            append_failed_probe(&out, g, node, resource);
         } else if (r->status.state == GROUP_RESOURCE_UNKNOWN) {
             append_report(&out, &r->status);
         } else {
@@ -120,8 +129,7 @@ const char *condition_format_reason(
         append_probe(&out, g, node, condition_find_awaited_probe(g, node, resource));
         break;
     case CONDITION_ROW_PROBE:
-        text_append(&out, "does not work: ");
-        append_probe(&out, g, node, condition_find_failed_probe(g, node, resource));
+        append_failed_probe(&out, g, node, resource);
         break;
     default:
         append_report(&out, &r->status);

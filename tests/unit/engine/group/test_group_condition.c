@@ -153,6 +153,18 @@ TEST(a_failed_probe_counts_only_after_the_report_that_it_requests)
     fixture_end(&s);
 }
 
+TEST(the_reason_names_a_failed_probe_before_that_report_arrives)
+{
+    char reason[GROUP_TEXT_MAX];
+
+    begin(MAIL);
+    s.status_check_ms = 500;
+    fixture_report_probe(&s, 0, SMTP, GROUP_FAIL, 3);
+    condition_format_reason(s.group, 0, MAIL, reason, sizeof reason);
+    ck_assert_msg(strstr(reason, "the probe smtp failed") != NULL, "%s", reason);
+    fixture_end(&s);
+}
+
 TEST(a_policy_can_not_turn_a_restart_into_a_failure)
 {
     begin(MAIL);
