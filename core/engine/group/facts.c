@@ -28,12 +28,13 @@ int facts_find_lost_requirement(const struct group *g, int node)
     return -1;
 }
 
-/* Returns whether the service works on the node; GROUP_UNSURE if no probe of it has a result. */
+/* Returns whether the service works on the node; GROUP_UNSURE if no probe of it has a result.
+ * On a silent server only the probes count, because they carry the word of the other nodes. */
 enum group_answer facts_service_health(const struct group *g, int node)
 {
     enum group_answer answer = GROUP_UNSURE;
 
-    if (condition_find(g, node, CONDITION_FAILED) >= 0) {
+    if (!group_is_silent(g, node) && condition_find(g, node, CONDITION_FAILED) >= 0) {
         return GROUP_NO;
     }
     for (int i = 0; i < g->rules.n_probes; i++) {

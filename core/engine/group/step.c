@@ -139,14 +139,27 @@ static bool awaits_other_status(const struct group *g, int node)
     return false;
 }
 
+/* Returns when the node's latest loss of contact began. Its login may have failed long before. */
+static int64_t find_last_loss_ms(const struct group *g, int node)
+{
+    const struct group_contact *contact = &g->node[node].contact;
+    int64_t since_ms = node_unreachable_since_ms(g, node);
+
+    if (contact->returned_ms > since_ms) {
+        since_ms = contact->returned_ms;
+    }
+    if (contact->ping.is_lost && contact->ping.first_ms > since_ms) {
+        since_ms = contact->ping.first_ms;
+    }
+    return since_ms;
+}
+
 /* Returns the earliest time to fence an unresponsive node. The delay tolerates a VM snapshot or
  * live migration, which takes a second or two. */
 static int64_t earliest_fence_ms(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
-    int64_t since_ms = node_unreachable_since_ms(g, node);
-    int64_t no_status_ms =
-        (since_ms > n->contact.returned_ms ? since_ms : n->contact.returned_ms) + NO_STATUS_MS;
+    int64_t no_status_ms = find_last_loss_ms(g, node) + NO_STATUS_MS;
     int64_t silent_ms = n->contact.heard_ms + GROUP_SILENT_MS;
 
     if (step_awaits_status(g, node)) {

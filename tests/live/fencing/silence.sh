@@ -19,6 +19,11 @@ require "both groups run on server01" wait_for 90 groups_are server01 Active
 require "server02 is their standby" wait_for 30 groups_are server02 Standby
 is_fenced() { grep 'off server01' "$LAB_DIR/power"; }
 
+lab_cut server01 controller
+require "the standby's word for the database delays the worker's fence too" not wait_for 20 is_fenced
+lab_reconnect
+require "both groups recover" wait_for 60 groups_are server01 Active
+
 lab_on server01 nft "table inet ban { chain input { type filter hook input priority 0
     tcp dport $LAB_SSH_PORT reject; }; }"
 check "a rejected login fences nothing" not wait_for 20 is_fenced

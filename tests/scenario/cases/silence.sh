@@ -17,7 +17,12 @@ for heartbeat in 0 0.1; do
     SETTINGS="<set name='heartbeat' value='$heartbeat'/>" configure_database linux
     play "the standby delays the failover" "$cut" 'expect.serves("server01", { from = 30, to = 104 })' \
         'expect.serves("server02", { from = 125 })'
-    play "a short cut costs nothing" "$cut" 'at(100, restore_link("controller", "server01"))' "$stays"
+    play "a short cut costs nothing" "$cut" 'at(100, restore_link("controller", "server01"))' "$stays" \
+        'expect.not_logged "the service is down"'
+    play "nor does a blink while the login is refused" 'at(30, refuse_login "server01")' "$cut" \
+        'at(62, restore_link("controller", "server01"))' "$stays"
+    play "a refusal does not hide a death" 'at(30, refuse_login "server01")' 'at(60, crash "server01")' \
+        'expect.serves("server02", { from = 80 })' 'expect.not_logged "silent: ssh: Permission denied"'
     play "the server dies during the delay" "$cut" 'at(72, crash "server01")' 'expect.serves("server02", { from = 92 })'
     FENCE=none play "without a fence" "$cut" "$stays" 'expect.blocked("none", { from = 30 })'
     play "a forced move does not wait" "$cut" "at(75, $force)" 'expect.serves("server02", { from = 90 })'

@@ -300,7 +300,8 @@ void silence_explain(const struct group *g, int node, char why[GROUP_TEXT_MAX])
     if (n->contact.ping.is_lost) {
         text_copy(why, GROUP_TEXT_MAX, "the server is silent: it does not answer pings");
     } else if (n->contact.login.is_lost) {
-        effects_format_text(why, GROUP_TEXT_MAX, "the server is silent: %s", n->status.why);
+        /* The status may still show a refusal that the transport repeats from memory. */
+        text_copy(why, GROUP_TEXT_MAX, "the server is silent: its login gets no connection");
     } else {
         effects_format_text(
             why, GROUP_TEXT_MAX, "the server is silent: no status for more than %d s: %s",
