@@ -50,3 +50,33 @@ return scenario "cured" {
     ends(300),
 }
 END
+
+RESOURCES='<unit name="nginx.service" port="80"/>' configure - <<'END'
+return policy { probes = { shop = probe.http { path = "/health", on = "active" } } }
+END
+simulate <<'END' || fail "a pass from before the takeover must not count"
+return scenario "common, after a planned move" {
+    set { failback = false },
+    at(30, failover()),
+    at(90, fail_probe("server01", "shop"), fail_probe("server02", "shop")),
+    expect.moves { exactly = 2 },
+    ends(800),
+}
+END
+
+sed -i 's,</group>,<node name="server03" address="10.9.0.3" priority="3"><ssh user="root"/></node>&,' baton.xml
+simulate <<'END' || fail "a node that has not failed must be tried"
+return scenario "two of three" {
+    at(30, fail_probe("server01", "shop"), fail_probe("server02", "shop")),
+    expect.active("server03", { from = 150, to = 200 }),
+    ends(200),
+}
+END
+simulate <<'END' || fail "a fault of all nodes must cost one move for each standby"
+return scenario "three of three" {
+    at(30, fail_probe("server01", "shop"), fail_probe("server02", "shop"), fail_probe("server03", "shop")),
+    expect.not_logged("stop nginx", { from = 150, to = 1450 }),
+    expect.moves { exactly = 2 },
+    ends(1450),
+}
+END
