@@ -127,26 +127,30 @@ static bool is_final(const struct player *player)
     return !group_is_busy(g);
 }
 
-/* Fails the run if Baton knows that the service is down, and leaves a good node idle. */
-static void require_good_node(struct player *player, int64_t served_ms, struct verdict *verdict)
+/* Returns a good node that is idle although Baton knows that the service is down, or GROUP_NOBODY.
+ * An outage that none of the group's checks can see is not the policy's failure. */
+static int find_idle_good_node(const struct player *player)
 {
     const struct group *g = run_get_group(player->run);
-    int node = liveness_find_startable_node(player);
     bool is_noticed = g != NULL && g->down_since_ms != GROUP_NEVER_MS;
+    bool is_down = is_noticed && !run_get_sim(player->run)->count.client;
 
-    if (is_noticed && node > 0 && run_now_ms(player->run) - served_ms > player->bound_ms) {
-        player->history.unserved_ms = served_ms;
-        invariants_report_outage(player, verdict, node);
+    if (!is_down || player->sequence->lasts != SEQUENCE_LASTS_ON_ONE) {
+        return GROUP_NOBODY;
     }
+    int node = liveness_find_startable_node(player);
+
+    return node > 0 ? node : GROUP_NOBODY;
 }
 
 void lasting_run(struct player *player, struct verdict *verdict)
 {
     int64_t served_ms = run_now_ms(player->run), failback_ms = FAILBACK_MIN_MS;
     int64_t moved_ms = served_ms + player->bound_ms;
+    int idle = GROUP_NOBODY;
 
     player->history.moves_max = lasting_allowed_moves(player, player->sequence);
-    while (run_now_ms(player->run) < moved_ms + FAILBACKS * failback_ms && !is_final(player)) {
+    while (run_now_ms(player->run) < moved_ms + FAILBACKS * failback_ms) {
         player_run_until(player, run_now_ms(player->run) + STEP_MS, verdict);
         if (verdict_ends_run(verdict)) {
             return;
@@ -155,8 +159,13 @@ void lasting_run(struct player *player, struct verdict *verdict)
             served_ms = run_now_ms(player->run);
         }
         failback_ms = extend_failback_ms(player, failback_ms);
+        idle = find_idle_good_node(player);
+        if (idle == GROUP_NOBODY && is_final(player)) {
+            return;
+        }
     }
-    if (player->sequence->lasts == SEQUENCE_LASTS_ON_ONE) {
-        require_good_node(player, served_ms, verdict);
+    if (idle != GROUP_NOBODY && run_now_ms(player->run) - served_ms > player->bound_ms) {
+        player->history.unserved_ms = served_ms;
+        invariants_report_outage(player, verdict, idle);
     }
 }

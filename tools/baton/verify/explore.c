@@ -81,7 +81,7 @@ static void print_success(const struct args *args, const struct explore_result *
             result->interrupted ? "The search was interrupted" : "The time ran out");
         return;
     }
-    printf("Baton simulated every single fault");
+    printf("Baton simulated every single fault, with and without a cure");
     if (args->faults > 1) {
         printf(", and up to %lld faults at once", (long long)args->faults);
     }
