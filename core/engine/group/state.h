@@ -128,7 +128,7 @@ struct group_node_status {
      * Otherwise: the number of resources that were proven stopped (0: all). */
     uint32_t belief_scope;
     uint32_t boot;                   /* hash of the boot ID in the last status; 0: unknown */
-    uint32_t known_boot;             /* last non-zero boot ID hash; used only by drills */
+    uint32_t known_boot;             /* last non-zero boot ID hash; never proves a stop */
     struct group_resource *resource; /* array of group_count_judged entries */
     char boot_id[GROUP_NAME_MAX];    /* the last known boot ID; "": none */
     uint32_t unproven_probes;  /* as in the last status, without those that have passed since */

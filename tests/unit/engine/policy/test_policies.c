@@ -212,7 +212,7 @@ TEST(postfix_moves_when_the_restart_does_not_help_and_moves_back)
     inject_fault(SIM_REFUSE_START, 0);
     sim_run_until(sim, 100000);
     assert_traced("server02 Standby → FailingOver: server01 unhealthy for");
-    assert_traced("imap failed 3 times: connection refused");
+    assert_traced("Degraded: dovecot is stopped");
     assert_traced("server02 FailingOver → Active");
     assert_owner(1);
     inject_fault(SIM_ALLOW_START_STOP, 0);
@@ -225,8 +225,9 @@ TEST(postfix_moves_when_the_restart_does_not_help_and_moves_back)
     tear_down();
 }
 
-/* The status checks enter Lua 120 times, and scripted probes run. Health, guards and remediation
- * stay cached. A guard that needlessly reads an age would run on each observation. */
+/* The status checks enter Lua 120 times, their housekeeping 60 times, and scripted probes run.
+ * Health, guards and remediation stay cached. A guard that needlessly reads an age would run on
+ * each observation. */
 TEST(postfix_reevaluates_nothing_in_a_quiet_minute)
 {
     int64_t before;
@@ -235,8 +236,8 @@ TEST(postfix_reevaluates_nothing_in_a_quiet_minute)
     start_postfix_hot_standby();
     before = policy_get_usage(controller_policy(controller)).entries;
     sim_run_until(sim, 120000);
-    ck_assert_int_gt(policy_get_usage(controller_policy(controller)).entries - before, 140);
-    ck_assert_int_lt(policy_get_usage(controller_policy(controller)).entries - before, 210);
+    ck_assert_int_gt(policy_get_usage(controller_policy(controller)).entries - before, 200);
+    ck_assert_int_lt(policy_get_usage(controller_policy(controller)).entries - before, 270);
     tear_down();
 }
 
