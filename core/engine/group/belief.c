@@ -7,6 +7,7 @@
 #include <string.h>
 
 #define CRASH_LOOP_MS   120000
+#define LOOP_CURE_MS    5000 /* a run that is this much longer than the whole loop ends it */
 #define NOTE_SILENCE_MS 5000
 
 #define BIT(belief)     (1u << (unsigned)(belief))
@@ -107,9 +108,12 @@ int group_find_resource(const struct group *g, int node, enum group_resource_sta
 
 bool belief_is_crash_loop(const struct group *g, int node, int resource)
 {
-    int64_t first_ms = g->node[node].status.resource[resource].restart_ms[0];
+    const struct group_resource *r = &g->node[node].status.resource[resource];
+    int64_t first_ms = r->restart_ms[0], last_ms = r->restart_ms[GROUP_CRASH_LOOP - 1];
+    bool has_outlasted_loop = r->status.state == GROUP_RESOURCE_RUNNING &&
+                              g->now_ms - last_ms >= last_ms - first_ms + LOOP_CURE_MS;
 
-    return first_ms != 0 && g->now_ms - first_ms < CRASH_LOOP_MS;
+    return first_ms != 0 && g->now_ms - first_ms < CRASH_LOOP_MS && !has_outlasted_loop;
 }
 
 static void store_report(
@@ -285,7 +289,7 @@ void belief_remap_resources(struct group *g, int node, const struct group_rules 
     memory_free(n->status.resource);
     n->status.resource = list;
     n->status.whole = are_all_in_place(g, n, new_rules->n_resources);
-    n->status.unproven_probes = UINT32_MAX; /* The next status has the new probe numbers. */
+    n->status.unproven_probes = ~rules_remap_probes(g, new_rules, ~n->status.unproven_probes);
 }
 
 void belief_set_failing(struct group *g, int node, bool failing)

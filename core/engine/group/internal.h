@@ -354,6 +354,8 @@ void decide_run(struct group *g, struct group_effects *fx);
 
 /* rules.c */
 void rules_allocate_steps(struct group *g);
+uint32_t rules_remap_probes(
+    const struct group *g, const struct group_rules *rules, uint32_t probes);
 
 /* plan.c */
 /* Fills the new operation with the steps of its row. */

@@ -2,6 +2,8 @@
 #include "base/memory.h"
 #include "internal.h"
 
+#include <string.h>
+
 enum baton_err group_check_exclusive(const struct group_rules *rules, struct baton_error *error)
 {
     for (int i = 0; i < rules->n_resources; i++) {
@@ -21,6 +23,21 @@ void rules_allocate_steps(struct group *g)
     memory_free(g->move.steps);
     g->move.steps = memory_calloc((size_t)g->steps_max, sizeof g->move.steps[0]);
     g->move.n_steps = 0;
+}
+
+/* Converts a bit set of probes to their numbers in the new `rules`. */
+uint32_t rules_remap_probes(const struct group *g, const struct group_rules *rules, uint32_t probes)
+{
+    uint32_t remapped = 0;
+
+    for (int to = 0; to < rules->n_probes; to++) {
+        for (int from = 0; from < g->rules.n_probes; from++) {
+            if (strcmp(rules->probe[to].name, g->rules.probe[from].name) == 0) {
+                remapped |= (probes >> from & 1) << to;
+            }
+        }
+    }
+    return remapped;
 }
 
 enum baton_err group_check_reload(const struct group *group, struct baton_error *error)

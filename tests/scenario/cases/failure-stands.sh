@@ -80,3 +80,63 @@ return scenario "three of three" {
     ends(1450),
 }
 END
+
+RESOURCES='<unit name="nginx.service" port="80"/>' configure - <<'END'
+local function read_length(node)
+    local result = node:exec { command = "queue-length" }
+    return true, "measured", tonumber(result.out) or 0
+end
+return policy {
+    probes = { queue = probe.custom { run = read_length, on = "active", every = 10 } },
+    health = function(node) return not node.queue.ok or node.queue.value < 100, "the queue's length" end,
+}
+END
+simulate <<'END' || fail "a repair must not be judged by a value from before it"
+return scenario "a value recovers" {
+    at(35, command_prints("queue-length", "500", { on = "server01" })),
+    at(step "start", command_prints("queue-length", "0", { on = "server01" })),
+    expect.active("server01", { at = 60 }),
+    expect.never "a move",
+    ends(60),
+}
+END
+simulate <<'END' || fail "a node whose health no repair has restored must get no failback"
+return scenario "a value stays bad" {
+    set { failback_after = 30 },
+    at(35, command_prints("queue-length", "500", { on = "server01" })),
+    expect.moves { exactly = 1 },
+    ends(150),
+}
+END
+
+RESOURCES='<unit name="db.service" port="5432"/><unit name="web.service" port="80"/>' configure - <<'END'
+return policy { probes = { shop = probe.http { path = "/health", on = "active" } } }
+END
+simulate <<'END' || fail "one open port must not hide a resource that is down"
+return scenario "cured on the standby" {
+    at(30, refuse_start("server01", "web.service"), refuse_start("server02", "web.service")),
+    at(31, crash_service("server01", "web.service")),
+    at(100, allow_start_stop "server01"),
+    expect.active("server01", { at = 300 }),
+    ends(300),
+}
+END
+simulate <<'END' || fail "a fault of all nodes must not keep the service on a server without a network"
+return scenario "common, and then cut off" {
+    at(30, fail_probe("server01", "shop"), fail_probe("server02", "shop")),
+    at(100, cut("server02", "gateway"), cut("server02", "client")),
+    expect.serves("server01", { from = 130, to = 400 }),
+    ends(400),
+}
+END
+
+sed -i 's|<gateway |<share path="/srv/shop"/>&|' baton.xml
+simulate <<'END' || fail "a requirement that is only unknown must cause no second move"
+return scenario "common, and then without a login" {
+    at(30, fail_probe("server01", "shop"), fail_probe("server02", "shop")),
+    at(100, block_login "server02"),
+    at(160, recover "server02"),
+    expect.serves("server02", { from = 60, to = 220 }),
+    ends(220),
+}
+END

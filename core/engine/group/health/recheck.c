@@ -25,9 +25,28 @@ static uint32_t find_standing_probes(const struct group *g)
     return probes;
 }
 
+/* Returns the probes of the service if only the policy's `health` has caused the repair. It may
+ * have read the value of any of them. */
+static uint32_t find_verdict_probes(const struct group *g)
+{
+    const struct group_operation *op = &g->operation;
+    bool has_other_cause = !op->was_whole || op->failed_probes != 0;
+    uint32_t probes = 0;
+
+    if (has_other_cause || op->node != g->owner || g->node[op->node].health.verdict != GROUP_NO) {
+        return 0;
+    }
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        if (tests_service(&g->rules.probe[i])) {
+            probes |= UINT32_C(1) << i;
+        }
+    }
+    return probes;
+}
+
 static uint32_t select_probes(const struct group *g)
 {
-    uint32_t standing = find_standing_probes(g), probes = 0;
+    uint32_t standing = find_standing_probes(g) | find_verdict_probes(g), probes = 0;
 
     for (int i = 0; i < g->rules.n_probes; i++) {
         const struct group_probe_rules *rules = &g->rules.probe[i];

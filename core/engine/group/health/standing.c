@@ -169,6 +169,17 @@ void standing_handle_response(
     effects_add_note(g, fx, node, GROUP_NOTE_UNREPAIRED, s->kept.why)->value[0] = s->kept.check;
 }
 
+/* Returns true if only the policy's `health` finds fault with the owner, and a repair has not
+ * changed that. */
+static bool has_verdict_outlasted_repair(const struct group *g)
+{
+    const struct group_node *n = &g->node[g->owner];
+    bool was_repaired = n->fsm.state == FSM_DEGRADED && n->standing.attempt_ms >= n->fsm.since_ms;
+
+    return was_repaired && n->health.verdict == GROUP_NO && group_failed_probes(g, g->owner) == 0 &&
+           node_is_serving(g, g->owner);
+}
+
 void standing_begin_move(struct group *g, struct group_effects *fx)
 {
     int target = g->intent.target;
@@ -180,13 +191,17 @@ void standing_begin_move(struct group *g, struct group_effects *fx)
         g->node[target].standing.kept.retried = true;
         effects_add_note(g, fx, target, GROUP_NOTE_RETRIED, "an all-clear tries the node again");
     }
-    /* A node that is left without a repair keeps its failed probe, but is not unrepaired. */
-    if (!group_awaits_cure(g, g->owner) && node_runs_all_resources(g, g->owner)) {
-        int probe = choose_probe(g, g->owner);
+    if (g->intent.kind != GROUP_MOVE_FAILOVER || group_awaits_cure(g, g->owner) ||
+        !node_runs_all_resources(g, g->owner)) {
+        return;
+    }
+    int probe = choose_probe(g, g->owner);
 
-        if (probe >= 0 && g->intent.kind == GROUP_MOVE_FAILOVER) {
-            set_failure(g, g->owner, probe, g->node[g->owner].health.why);
-        }
+    if (probe >= 0) {
+        /* A node that is left without a repair keeps its failed probe, but is not unrepaired. */
+        set_failure(g, g->owner, probe, g->node[g->owner].health.why);
+    } else if (has_verdict_outlasted_repair(g)) {
+        suspect(g, g->owner, -1, g->node[g->owner].health.why);
     }
 }
 
@@ -315,33 +330,70 @@ void standing_update(struct group *g, struct group_effects *fx)
     }
 }
 
-/* A service without a port counts as accepting connections while it runs and its checks pass. */
+/* Returns whether the owner accepts connections on a port of these probes; GROUP_UNSURE if none of
+ * them tests a port. */
+static enum group_answer is_any_port_open(const struct group *g, uint32_t probes)
+{
+    enum group_answer answer = GROUP_UNSURE;
+
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        const struct group_health *h = &g->node[g->owner].health.probe[i];
+        bool tests_port = g->rules.probe[i].own && g->rules.probe[i].response_timeout_ms > 0;
+
+        if (tests_port && (probes >> i & 1) != 0) {
+            if (h->status == GROUP_OK || h->last == GROUP_OK || h->value >= ERROR_REPLY) {
+                return GROUP_YES;
+            }
+            answer = GROUP_NO;
+        }
+    }
+    return answer;
+}
+
+/* Each resource counts: an open database is of no use behind a dead web server. A service without a
+ * port counts as accepting connections while it runs and its checks pass. */
 bool standing_accepts_connections(const struct group *g)
 {
     const struct group_node *n = &g->node[g->owner];
-    bool has_port = false;
+    enum group_answer is_open = is_any_port_open(g, UINT32_MAX);
 
     if (!facts_is_seen(g, g->owner) || n->status.running == GROUP_NO ||
-        facts_has_unmet_requirement(g, g->owner)) {
+        facts_find_lost_requirement(g, g->owner) >= 0) {
         return false;
     }
     for (int i = 0; i < g->rules.n_resources; i++) {
-        if (g->rules.resource[i].address &&
-            n->status.resource[i].status.state == GROUP_RESOURCE_STOPPED) {
+        const struct group_resource *r = &n->status.resource[i];
+        uint32_t probes = g->rules.resource[i].probes & ~n->status.unproven_probes;
+        bool is_down = r->status.state == GROUP_RESOURCE_STOPPED ||
+                       r->condition.reported == CONDITION_ROW_CRASHED;
+
+        if (r->status.added) {
+            continue;
+        }
+        if (is_down || is_any_port_open(g, probes) == GROUP_NO) {
             return false;
         }
     }
-    for (int i = 0; i < g->rules.n_probes; i++) {
-        const struct group_health *h = &n->health.probe[i];
+    if (is_open == GROUP_UNSURE) {
+        return node_is_serving(g, g->owner);
+    }
+    return is_open == GROUP_YES;
+}
 
-        if (g->rules.probe[i].own && g->rules.probe[i].response_timeout_ms > 0) {
-            if (h->status == GROUP_OK || h->last == GROUP_OK || h->value >= ERROR_REPLY) {
-                return true;
-            }
-            has_port = true;
+/* Returns true if the owner has lost its network or its disk, and `node` has not. */
+static bool has_better_server(const struct group *g, int node)
+{
+    uint32_t failed = group_failed_probes(g, g->owner);
+
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        enum group_probe_role role = g->rules.probe[i].role;
+        bool is_vital = role == GROUP_ROLE_GATEWAY || role == GROUP_ROLE_DISK;
+
+        if (is_vital && (failed >> i & 1) != 0 && g->node[node].health.probe[i].last == GROUP_OK) {
+            return true;
         }
     }
-    return !has_port && node_is_serving(g, g->owner);
+    return false;
 }
 
 bool standing_is_common(const struct group *g, int node)
@@ -352,5 +404,5 @@ bool standing_is_common(const struct group *g, int node)
         return false;
     }
     return failure->passed_epoch != g->epoch && g->node[g->owner].health.ok != GROUP_YES &&
-           standing_accepts_connections(g);
+           standing_accepts_connections(g) && !has_better_server(g, node);
 }

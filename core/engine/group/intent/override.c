@@ -55,16 +55,7 @@ static void tolerate_failing_probes(struct group *g)
 
 void override_remap_probes(struct group *g, const struct group_rules *rules)
 {
-    uint32_t failed = 0;
-
-    for (int to = 0; to < rules->n_probes; to++) {
-        for (int from = 0; from < g->rules.n_probes; from++) {
-            bool same = strcmp(rules->probe[to].name, g->rules.probe[from].name) == 0;
-
-            failed |= same ? (g->forced_failed >> from & 1) << to : 0;
-        }
-    }
-    g->forced_failed = failed;
+    g->forced_failed = rules_remap_probes(g, rules, g->forced_failed);
 }
 
 bool override_is_owner_pinned(const struct group *g)

@@ -365,7 +365,10 @@ TEST(crash_loop_uses_up_the_restarts_and_is_not_treated_as_a_probe_failure)
     ck_assert(!s.group->node[0].status.whole);
     ck_assert_int_eq(fixture_remediate(&s, 0, FIXTURE_RESTART, &error), BATON_REFUSED);
     ck_contains(error.text, "repair was tried 2 times");
-    fixture_advance(&s, 20000);
+    fixture_advance(&s, 4000);
+    s.node[0].resource[WEB].restarts++; /* The loop goes on. */
+    fixture_check_status(&s, 0);
+    fixture_advance(&s, 16000);
     fixture_expect_steps(&s, "stop web 1, start web 1");
 }
 
