@@ -113,6 +113,13 @@ static struct controller_verdict *evaluate_guard(struct controller *c, int trans
     why->again_ms = verdict.again_ms;
     why->legal[0] = '\0';
     memcpy(why->why, verdict.why, sizeof why->why);
+    bool awaits_failback = why->to == FSM_FAILING_BACK && why->answer != GROUP_YES;
+
+    /* The guard's countdown would promise a failback that the engine refuses. */
+    if (awaits_failback && group_is_unrepaired(c->group, node)) {
+        snprintf(why->why, sizeof why->why, "an unrepaired node gets no automatic failback");
+        why->again_ms = GROUP_NEVER_MS;
+    }
     return why;
 }
 
