@@ -22,7 +22,10 @@ signal_tagged() {
         stat=$(cat "${file%/*}/stat") || continue # The name may contain a newline.
         # shellcheck disable=SC2086  # split into fields
         set -- ${stat##*) }
-        [ "$1:${18}" = Z:1 ] || { found=true && kill -"$signal" "${stat%% *}"; }
+        if [ "$1:${18}" != Z:1 ]; then
+            found=true
+            kill -"$signal" "${stat%% *}"
+        fi
     done
     $found
 } 2>/dev/null
