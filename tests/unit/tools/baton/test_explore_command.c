@@ -14,6 +14,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#define SOUND_POLICY "tests/policy/slow-probes.lua"
+
 static char folder[64];
 static char out[65536], err[65536]; /* stdout and stderr of the last command */
 
@@ -157,7 +159,7 @@ TEST(split_brain_appears_in_every_report_format)
 
 TEST(nothing_found_is_exit_0_and_no_file)
 {
-    write_config("policies/postfix-floating-ip.lua");
+    write_config(SOUND_POLICY);
     ck_assert_int_eq(run_baton("explore baton.xml --faults 1 --depth 2 --seeds 4"), 0);
     ck_assert_ptr_nonnull(strstr(out, ".\nNothing was found: "));
     ck_assert_int_ne(access("failure.lua", F_OK), 0);
@@ -167,14 +169,14 @@ FIXTURE(.set_up = set_up, .tear_down = tear_down, .wide = true)
 
 TEST(fence_hook_without_a_program_gives_a_warning)
 {
-    static const char policy[] = SOURCE_DIR "/policies/postfix-floating-ip.lua";
+    static const char policy[] = SOURCE_DIR "/" SOUND_POLICY;
     static const char scenario[] = SOURCE_DIR "/tests/scenario/planned-move.lua";
     static const char warning[] = "/fence.d: the fence would fail";
     char check[512], simulate[512];
 
     snprintf(check, sizeof check, "policy check %s --config baton.xml --strict", policy);
     snprintf(simulate, sizeof simulate, "simulate baton.xml %s", scenario);
-    write_config_with("policies/postfix-floating-ip.lua", "<fence kind=\"hook\"/>");
+    write_config_with(SOUND_POLICY, "<fence kind=\"hook\"/>");
     ck_assert_int_eq(run_baton("explore baton.xml --faults 1 --depth 2 --seeds 0"), 0);
     ck_assert_msg(strstr(err, warning) != NULL, "%s", err);
     ck_assert_int_eq(run_baton(simulate), 0);
@@ -182,7 +184,7 @@ TEST(fence_hook_without_a_program_gives_a_warning)
     ck_assert_int_eq(run_baton(check), 1);
     ck_assert_msg(strstr(out, warning) != NULL, "%s", out);
 
-    write_config("policies/postfix-floating-ip.lua");
+    write_config(SOUND_POLICY);
     ck_assert_int_eq(run_baton(simulate), 0);
     ck_assert_ptr_null(strstr(err, "warning"));
     ck_assert_int_eq(run_baton(check), 0);
@@ -208,7 +210,7 @@ TEST(the_output_is_the_same_for_any_number_of_workers)
 {
     static char first[65536];
 
-    write_config("policies/postfix-floating-ip.lua");
+    write_config(SOUND_POLICY);
     ck_assert_int_eq(
         run_baton("explore baton.xml --faults 1 --depth 2 --seeds 20 --json --jobs 1"), 0);
     memcpy(first, out, sizeof first);
