@@ -158,13 +158,14 @@ static bool are_all_in_place(const struct group *g, const struct group_node *n, 
     return true;
 }
 
-/* Gives the policy its time to react when a wait ends in a failure. What an upgrade has left
- * stopped is no failure, and is started without a remediation. */
+/* Gives the policy its time to react when a wait ends in a failure. What an upgrade or a restart
+ * of dockerd has left stopped is no failure, and is started without a remediation. */
 static void handle_wait_end(
     struct group *g, int node, const struct group_resource *r, enum condition_row_id awaited)
 {
     struct group_node_status *status = &g->node[node].status;
-    bool is_left_stopped = awaited == CONDITION_ROW_UPGRADE && r->status.stopped_by_job;
+    bool was_stopped = awaited == CONDITION_ROW_UPGRADE || r->history.was_stopped;
+    bool is_left_stopped = was_stopped && r->status.stopped_by_job;
 
     if (is_left_stopped || status->shutting_down) {
         status->failing_ms = 0;

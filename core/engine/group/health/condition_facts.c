@@ -162,6 +162,7 @@ void condition_track_report(
     bool is_back = has_booted && report->state == GROUP_RESOURCE_RUNNING &&
                    !condition_has_failing_probe(g, node, resource);
 
+    r->history.was_stopped = r->status.stopped_by_job;
     /* A crash before the probes pass keeps the deadline, so that a slow crash loop fails too. */
     if (report->state == GROUP_RESOURCE_STOPPED || is_stopping || report->stopped_by_job ||
         has_booted) {
