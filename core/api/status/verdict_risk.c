@@ -139,9 +139,11 @@ static bool warn_unrepaired(const json_t *group, struct verdict *verdict)
         const char *name = get_string(node, "name"), *why = get_string(node, "unrepaired");
 
         if (why[0] != '\0' && !member_is_true(node, "owns_group")) {
+            const char *end = why[strlen(why) - 1] == '.' ? "" : ".";
+
             warn_about(name, verdict);
             verdict->topic = VERDICT_FAILED_START;
-            APPEND(verdict->text, "A failover may fail. %s is unrepaired: %s.", name, why);
+            APPEND(verdict->text, "A failover may fail. %s is unrepaired: %s%s", name, why, end);
             APPEND(
                 verdict->advice, "Repair %s. Then try it: baton failover %s --to %s", name,
                 get_string(group, "name"), name);

@@ -491,7 +491,12 @@ static void update_standby_state(struct group *g, struct group_effects *fx, int 
     struct group_node *n = &g->node[node];
 
     if (n->fsm.state != FSM_STANDBY && n->health.ok == GROUP_YES && n->status.running == GROUP_NO) {
-        node_apply_transition(g, fx, node, FSM_HEALTHY, n->health.why);
+        const char *why = n->health.why;
+
+        if (group_awaits_cure(g, node)) {
+            why = "the server works, but the failure of its service stands";
+        }
+        node_apply_transition(g, fx, node, FSM_HEALTHY, why);
     } else if (n->fsm.state != FSM_DEGRADED && n->health.ok == GROUP_NO) {
         node_apply_transition(g, fx, node, FSM_UNHEALTHY, n->health.why);
     }

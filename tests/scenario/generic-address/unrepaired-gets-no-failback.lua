@@ -7,7 +7,7 @@ return scenario "an unrepaired node waits for an operator, also after a restart 
     at(730, recover "server01"),
     at(900, recover_service "server01"),
     at(1000, failback()),
-    expect.logged "server01 is unrepaired",
+    expect.logged { "server01 is unrepaired", "Standby: the server works, but the failure of its service stands" },
     expect.serves("server02", { from = 450, to = 999 }),
     expect.active("server01", { from = 1010, to = 1100 }),
     expect.moves { exactly = 2 },
