@@ -27,6 +27,7 @@ files["tests/unit/**/*.lua"] = closed(seen_by_policies)
 files["tests/policy/bad/*.lua"] = closed(seen_by_policies)
 files["tests/policy/one-resource.lua"] = closed(seen_by_policies)
 files["tests/policy/edited.lua"] = closed(seen_by_policies)
+files["tests/policy/slow-probes.lua"] = closed(seen_by_policies)
 for _, name in ipairs { "address", "control", "probes" } do
     files["tests/bench/" .. name .. ".lua"] = closed(seen_by_policies)
 end

@@ -470,8 +470,10 @@ end
 -- Returns true if preflight should run the probe. It skips probes that have their own check, and those with side
 -- effects: a fence's probe renews a lease, and probe.announce sends ARP.
 local function should_run_probe(list, name, p, running)
-    if p.kind == "alert" or p.kind == "clock" or p.kind == "share" and not p.path or p.role == "announce"
-        or (list.fence_probes or {})[name] then
+    local is_group_share = p.kind == "share" and not p.path
+    local has_own_check = p.kind == "clock" or is_group_share
+    local has_side_effect = p.role == "announce" or (list.fence_probes or {})[name]
+    if p.kind == "alert" or has_own_check or has_side_effect then
         return false
     elseif p.on ~= "active" then
         return p.on ~= "others" or not running.service
