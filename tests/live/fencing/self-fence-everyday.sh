@@ -40,7 +40,9 @@ on files "fallocate -l \$((\$(stat -f -c %f /) * 4096 - 40000000)) /fill1; ! dd 
 check "the status names a full share" wait_for 60 lab_headline_has 'No space left'
 check "no server is fenced" not wait_for 40 eval "[ \$(lab_log | grep -c 'is revoked') != $revocations ]"
 on files 'rm /fill1 /fill2'
-require "the service recovers" wait_for 180 eval 'is_protected server01 || is_protected server02'
+# Redis has crashed on the full share wherever it ran, so the standby may be unrepaired.
+has_recovered() { lab_client_writes && lab_has_standbys "$1" && shows_armed_watcher "$1"; }
+require "the service recovers" wait_for 180 eval 'has_recovered server01 || has_recovered server02'
 lab_event asked-end
 
 lab_stop_batond
