@@ -16,7 +16,7 @@ has_note() {
 # write_note NAME TEXT: does nothing without root.
 write_note() {
     if ! has_note "$1" "$2"; then
-        mkdir -p $NOTES && printf '%s\n' "$2" >"$NOTES/$1"
+        (umask 022 && mkdir -p $NOTES && printf '%s\n' "$2" >"$NOTES/$1")
     fi
 } 2>/dev/null
 
