@@ -249,6 +249,7 @@ format_summary() {
         case ${BATON_WHY:-} in *" on ${BATON_NODE:-} begins: "*) ;; *" failed: "*) what="a repair FAILED" ;; esac
         ;;
     blocked) what="BLOCKED: no move until somebody decides" ;;
+    move-end) what="the move has ended: ${BATON_RESULT:-?}" ;;
     paused) what="paused" ;;
     resumed)
         what="resumed"

@@ -83,8 +83,8 @@ void controller_emit(struct controller *c, const struct group_record *record)
             c->availability.unexpected[record->node] = true;
         }
         drill_save_error(c, record->notice, record->text);
-        hook_queue_add(c, record);
     }
+    hook_queue_handle_record(c, record);
 }
 
 void controller_log(

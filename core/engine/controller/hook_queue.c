@@ -1,5 +1,5 @@
 /* Runs the hooks of the group's events one at a time, in order. Their results are only logged; only
- * `before-move` hooks can veto. */
+ * `before-move` hooks can veto, and the queue waits for their answer. */
 #include "base/date.h"
 #include "base/memory.h"
 #include "internal.h"
@@ -18,8 +18,8 @@ static void on_hooks_done(void *arg, uint64_t request, const struct world_result
     (void)request;
     if (result->outcome != WORLD_OK) {
         controller_log(
-            c, WORLD_WARNING, call->record.node, "hook", "%s hooks: %s",
-            group_notice_name(call->record.notice), result->detail);
+            c, WORLD_WARNING, call->record.node, "hook", "%s hooks: %s", call->event,
+            result->detail);
     }
     queue->count--;
     memmove(queue->call, queue->call + 1, (size_t)queue->count * sizeof queue->call[0]);
@@ -27,10 +27,18 @@ static void on_hooks_done(void *arg, uint64_t request, const struct world_result
     run_next_hooks(c);
 }
 
-static struct hook_call make_call(const struct controller *c, const struct group_record *record)
+static bool ends_move(const struct group_record *record)
+{
+    return record->notice == GROUP_NOTICE_COMPLETED || record->notice == GROUP_NOTICE_CANCELLED ||
+           record->notice == GROUP_NOTICE_FAILED;
+}
+
+static struct hook_call make_call(
+    const struct controller *c, const char *event, const struct group_record *record)
 {
     const struct group *g = c->group;
     struct hook_call call = {
+        .event = event,
         .record = *record,
         .owner = g->owner,
         .epoch = g->epoch,
@@ -47,8 +55,8 @@ static const char *node_name(const struct group *g, int node)
 }
 
 static uint64_t start_hooks(
-    struct controller *c, const struct hook_call *call, const char *event, int64_t timeout_ms,
-    world_done_fn *done, void *arg)
+    struct controller *c, const struct hook_call *call, int64_t timeout_ms, world_done_fn *done,
+    void *arg)
 {
     const struct group_record *record = &call->record;
     enum group_move_kind move = (enum group_move_kind)record->move_kind;
@@ -58,7 +66,7 @@ static uint64_t start_hooks(
     char *headline = c->headline != NULL ? c->headline(c, c->world) : NULL;
     uint64_t started;
     const struct world_pair fact[] = {
-        {"EVENT", event},
+        {"EVENT", call->event},
         {"GROUP", c->group->name},
         {"NODE", node_name(c->group, record->node)},
         {"ACTIVE_NODE", node_name(c->group, call->owner)},
@@ -69,6 +77,7 @@ static uint64_t start_hooks(
         {"FROM", moved ? fsm_state_name((enum fsm_state)record->from) : ""},
         {"TO", moved ? fsm_state_name((enum fsm_state)record->to) : ""},
         {"MOVE", move == GROUP_MOVE_NONE ? "" : group_move_kind_name(move)},
+        {"RESULT", ends_move(record) ? group_notice_name(record->notice) : ""},
         {"UNTIL", ends ? date_format(record->value[0], false, until) : ""},
         {"WHY", record->text},
         {"HEADLINE", headline != NULL ? headline : ""},
@@ -77,7 +86,7 @@ static uint64_t start_hooks(
         .kind = WORLD_HOOK, .timeout_ms = timeout_ms, .group = c->group->name};
 
     snprintf(epoch, sizeof epoch, "%lld", (long long)call->epoch);
-    request.u.hook.event = event;
+    request.u.hook.event = call->event;
     request.u.hook.wall_ms = call->wall_ms;
     request.u.hook.fact = fact;
     request.u.hook.n_facts = sizeof fact / sizeof fact[0];
@@ -91,44 +100,80 @@ uint64_t hook_queue_run_veto(
     void *arg)
 {
     struct hook_call call = make_call(
-        c, &(struct group_record){
-               .kind = GROUP_REC_MOVE_BEGIN, .node = move->target, .move_kind = (int)move->kind});
+        c, "before-move",
+        &(struct group_record){
+            .kind = GROUP_REC_MOVE_BEGIN, .node = move->target, .move_kind = (int)move->kind});
 
     snprintf(call.record.text, sizeof call.record.text, "%s", move->why);
-    return start_hooks(c, &call, "before-move", timeout_ms, done, arg);
+    return start_hooks(c, &call, timeout_ms, done, arg);
 }
 
 static void run_next_hooks(struct controller *c)
 {
     struct hook_queue *queue = &c->hook_queue;
+    const struct group_operation *operation = &c->group->operation;
+    bool awaits_veto = operation->row != NULL && operation->step.kind == GROUP_STEP_ASK;
 
-    if (queue->count > 0 && queue->request == 0) {
-        queue->request = start_hooks(
-            c, queue->call, group_notice_name(queue->call->record.notice), CONTROLLER_HOOK_MS,
-            on_hooks_done, c);
+    if (queue->count > 0 && queue->request == 0 && !awaits_veto) {
+        queue->request = start_hooks(c, queue->call, CONTROLLER_HOOK_MS, on_hooks_done, c);
     }
 }
 
-void hook_queue_add(struct controller *c, const struct group_record *record)
+static void add_call(struct controller *c, const char *event, const struct group_record *record)
 {
     struct hook_queue *queue = &c->hook_queue;
 
-    if (c->group->shadow || record->notice >= GROUP_NOTICES) {
-        return;
-    }
     if (queue->count == CONTROLLER_HOOKS_MAX) {
         controller_log(
             c, WORLD_WARNING, record->node, "hook",
             "the hook queue is full (%d events); the hooks for %s are skipped: %s", queue->count,
-            group_notice_name(record->notice), record->text);
+            event, record->text);
         return;
     }
     if (queue->count == queue->size) {
         queue->size = queue->size == 0 ? 4 : queue->size * 2;
         queue->call = memory_resize(queue->call, (size_t)queue->size * sizeof queue->call[0]);
     }
-    queue->call[queue->count++] = make_call(c, record);
+    queue->call[queue->count++] = make_call(c, event, record);
     run_next_hooks(c);
+}
+
+/* Removes the waiting call that announces the newest move. */
+static void drop_announcement(struct hook_queue *queue)
+{
+    int first_waiting = queue->request != 0 ? 1 : 0;
+
+    for (int i = queue->count - 1; i >= first_waiting; i--) {
+        struct hook_call *call = &queue->call[i];
+
+        if (ends_move(&call->record)) {
+            return;
+        }
+        if (call->record.notice == GROUP_NOTICE_FAILOVER ||
+            call->record.notice == GROUP_NOTICE_FAILBACK) {
+            queue->count--;
+            memmove(call, call + 1, (size_t)(queue->count - i) * sizeof *call);
+            return;
+        }
+    }
+}
+
+void hook_queue_handle_record(struct controller *c, const struct group_record *record)
+{
+    if (c->group->shadow) {
+        return;
+    }
+    if (record->kind == GROUP_REC_STEP_END && record->step_kind == GROUP_STEP_ASK) {
+        if (c->group->move.kind == GROUP_MOVE_NONE) {
+            drop_announcement(&c->hook_queue);
+        }
+        run_next_hooks(c);
+    } else if (group_record_is_notice(record) && record->notice < GROUP_NOTICES) {
+        add_call(c, group_notice_name(record->notice), record);
+        if (ends_move(record)) {
+            add_call(c, "move-end", record);
+        }
+    }
 }
 
 void hook_queue_stop(struct controller *c)

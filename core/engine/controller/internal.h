@@ -104,6 +104,7 @@ struct record_queue {
 
 /* An event queued for hooks, with the group's state at that time, since hooks may run later. */
 struct hook_call {
+    const char *event; /* a static string */
     struct group_record record;
     int owner;
     int64_t epoch, wall_ms;
@@ -401,7 +402,8 @@ void availability_update(struct controller *c);
 void availability_get_nodes(
     const struct controller *c, const struct group_record *record, int *old_node, int *new_node);
 
-void hook_queue_add(struct controller *c, const struct group_record *record);
+/* Queues the hooks of a notice, and lets the queue go on at the end of a veto step. */
+void hook_queue_handle_record(struct controller *c, const struct group_record *record);
 /* Starts the `before-move` hooks, which can veto a planned move. Returns the request id. */
 uint64_t hook_queue_run_veto(
     struct controller *c, const struct group_move *move, int64_t timeout_ms, world_done_fn *done,

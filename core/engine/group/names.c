@@ -236,5 +236,5 @@ bool group_is_notice_name(const char *event)
             return true;
         }
     }
-    return false;
+    return strcmp(event, "move-end") == 0; /* The hooks of three notices share this event. */
 }

@@ -239,6 +239,24 @@ static void explain_exec_error(const struct hook *hook, const char *name, char *
     }
 }
 
+/* Describes a hook's exit. A veto's reason is the last line of its stdout, or else of its stderr.
+ */
+static void format_exit(
+    const struct hook *hook, const struct child_result *child, char *text, size_t size)
+{
+    char line[200];
+
+    child_last_line(child->out, child->out_len, line, sizeof line);
+    bool is_veto = hooks_event_kind(hook->event) == HOOKS_VETO && child->code > 0 &&
+                   !child_is_unrunnable(child->code);
+
+    if (is_veto && line[0] != '\0') {
+        snprintf(text, size, "exit %d: %s", child->code, line);
+    } else {
+        child_format_exit(child, text, size);
+    }
+}
+
 static void on_hook_exited(void *arg, const struct child_result *child)
 {
     struct hook *hook = arg;
@@ -257,7 +275,7 @@ static void on_hook_exited(void *arg, const struct child_result *child)
     hook->truncated =
         !append_text(&hook->out, child->out, child->out_len) || hook->truncated || child->truncated;
     hook->truncated = !append_text(&hook->err, child->err, child->err_len) || hook->truncated;
-    child_format_exit(child, text, sizeof text);
+    format_exit(hook, child, text, sizeof text);
     if (child->timed_out) {
         snprintf(text, sizeof text, "timed out after %.6g s", (double)hook->limit_ms / 1000);
     } else if (child_is_unrunnable(child->code)) {

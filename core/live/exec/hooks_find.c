@@ -198,6 +198,7 @@ const struct hooks_event hooks_events[] = {
     {"completed", "a move has completed: all resources are running", HOOKS_NOTIFY},
     {"cancelled", "a move ended before the active node changed", HOOKS_NOTIFY},
     {"failed", "a move failed after the active node changed", HOOKS_NOTIFY},
+    {"move-end", "a move has ended, whatever its result", HOOKS_NOTIFY},
     {"remediation", "a repair or a restart on the same node begins, succeeds or fails",
      HOOKS_NOTIFY},
     {"unexpected-instance", "a node other than the active one runs the service, or has stopped it",

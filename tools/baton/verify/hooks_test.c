@@ -65,13 +65,24 @@ static enum baton_err choose_samples(struct test *test, struct baton_error *erro
     return BATON_OK;
 }
 
+static const char *choose_result(const char *event)
+{
+    static const char *const results[] = {"completed", "cancelled", "failed", NULL};
+
+    if (strcmp(event, "move-end") == 0) {
+        return "completed";
+    }
+    return is_name_listed(event, results) ? event : "";
+}
+
 /* Fills `fact` with the environment variables that batond would pass to a hook for this event.
  * Returns their number. */
 static int make_variables(const struct test *test, struct world_pair *fact)
 {
     static const char *const back[] = {"before-move", "failback", NULL};
-    static const char *const moves[] = {"before-move", "failover", "failback", "completed",
-                                        "cancelled",   "failed",   "up",       NULL};
+    static const char *const moves[] = {"before-move", "failover",  "failback",
+                                        "completed",   "cancelled", "failed",
+                                        "move-end",    "up",        NULL};
     const struct sample *sample = &test->sample;
     bool is_move = is_name_listed(sample->event, moves),
          is_down = strcmp(sample->event, "down") == 0;
@@ -101,6 +112,7 @@ static int make_variables(const struct test *test, struct world_pair *fact)
         fact[n++] = (struct world_pair){"TO", moved ? "FailingOver" : ""};
         fact[n++] = (struct world_pair){"MOVE", is_name_listed(sample->event, back) ? "failback"
                                                                                     : "failover"};
+        fact[n++] = (struct world_pair){"RESULT", choose_result(sample->event)};
         fact[n++] = (struct world_pair){"UNTIL", ""};
         fact[n++] = (struct world_pair){"WHY", "a test by baton hooks test: nothing has happened"};
         fact[n++] = (struct world_pair){"HEADLINE", ""};

@@ -549,10 +549,11 @@ TEST(hooks_receive_the_kind_and_the_nodes_of_the_move)
     sim->on_trace = on_sim_trace;
     kill_service(0);
     sim_run_until(sim, 20000);
-    ck_assert_str_eq(captured.hooks, "down: failover:failover completed:failover up: ");
+    ck_assert_str_eq(
+        captured.hooks, "down: failover:failover completed:failover move-end:failover up: ");
     ck_assert_str_eq(
         captured.nodes, "down:server01> failover:server01>server02 completed:server01>server02 "
-                        "up:server01>server02 ");
+                        "move-end:server01>server02 up:server01>server02 ");
     captured.hooks[0] = '\0';
     sim->veto = true;
     ck_assert_int_eq(
@@ -560,7 +561,7 @@ TEST(hooks_receive_the_kind_and_the_nodes_of_the_move)
             controller, GROUP_CMD_FAILBACK, 0, true, "root", "patch day", &error),
         BATON_OK);
     sim_run_until(sim, sim->now_ms + 1000);
-    ck_assert_str_eq(captured.hooks, "before-move:failback failback:failback cancelled:failback ");
+    ck_assert_str_eq(captured.hooks, "before-move:failback cancelled:failback move-end:failback ");
     tear_down();
 }
 
@@ -578,7 +579,8 @@ TEST(a_failover_by_command_fires_failover_and_is_no_outage)
     sim_run_until(sim, sim->now_ms + 5000);
     ck_assert_str_eq(
         captured.nodes,
-        "before-move:server01>server02 failover:server01>server02 completed:server01>server02 ");
+        "before-move:server01>server02 failover:server01>server02 completed:server01>server02 "
+        "move-end:server01>server02 ");
     tear_down();
 }
 

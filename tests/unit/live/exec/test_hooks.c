@@ -146,6 +146,14 @@ TEST(fence_hook_of_another_group_is_ignored)
     ck_assert_int_eq(a.outcome, WORLD_FAIL);
 }
 
+TEST(the_output_of_a_veto_is_its_reason)
+{
+    make_hook_dir("before-move");
+    add_hook("before-move", "20-no", "echo 'backup is running'; echo noise >&2; exit 1");
+    run_hooks("before-move");
+    ck_assert_str_eq(a.detail, "20-no: exit 1: backup is running");
+}
+
 TEST(a_hook_of_another_group_is_no_veto)
 {
     make_hook_dir("before-move");
@@ -351,7 +359,7 @@ TEST(event_table_lists_every_notice_and_role)
         }
     }
     ck_assert_int_eq(notices, GROUP_NOTICES);
-    ck_assert_uint_eq(hooks_n_events, GROUP_NOTICES + 3);
+    ck_assert_uint_eq(hooks_n_events, GROUP_NOTICES + 4);
     ck_assert_int_eq(hooks_event_kind("blocked"), HOOKS_NOTIFY);
     ck_assert_int_eq(hooks_event_kind("before-move"), HOOKS_VETO);
     ck_assert_int_eq(hooks_event_kind("fence"), HOOKS_CONFIRM);
