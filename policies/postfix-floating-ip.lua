@@ -27,8 +27,8 @@ settings.declare {
 
     tripwire         = true, -- hot standby: probe at once if the active mail service closes an idle connection
     -- With a fence: seconds between pings; 0: off. Use 1 for virtual servers that are migrated or snapshotted.
-    heartbeat        = settings.number(0.1, 0),
-    restart_deadline = settings.number(15, 0.1), -- seconds; both programs start quickly
+    heartbeat        = settings.duration(0.1, 0),
+    restart_deadline = settings.duration(15, 0.1), -- seconds; both programs start quickly
 }
 local hot = set.standby == "hot"
 

@@ -23,15 +23,15 @@ smartermail.declare_settings {
     pool             = "SmarterMail", -- the IIS application pool; "": web mail does not use IIS
     winrm_port       = settings.optional "number", -- port to probe; default: that of <winrm>
     order            = settings.choice { "nlb-first", "service-first" }, -- which of the two is started first
-    nlb_deadline     = settings.number(30, 0.1), -- seconds for a start or stop of the NLB node
-    drain            = settings.number(0, 0), -- minutes for open connections to end in a planned move
+    nlb_deadline     = settings.duration(30, 0.1), -- seconds for a start or stop of the NLB node
+    drain            = settings.duration_in("m", 0), -- time for open connections to end in a planned move
 
     -- Longer times in seconds, because Windows responds more slowly than the defaults assume.
-    every            = settings.number(5, 0.05),
-    timeout          = settings.number(3, 0.05),
-    status_deadline  = settings.number(10, 0.1),
-    share_every      = settings.number(30, 0), -- 0: no probe, for sites where Baton can't log in to the share
-    settle           = settings.number(15, 0),
+    every            = settings.duration(5, 0.05),
+    timeout          = settings.duration(3, 0.05),
+    status_deadline  = settings.duration(10, 0.1),
+    share_every      = settings.duration(30, 0), -- 0: no probe, for sites where Baton can't log in to the share
+    settle           = settings.duration(15, 0),
 }
 
 local api, port = smartermail.api_probes(set), smartermail.mail_ports(set)[1]

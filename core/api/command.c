@@ -2,6 +2,7 @@
 #include "api/command.h"
 
 #include "api/datetime.h"
+#include "base/spelling.h"
 #include "base/text.h"
 
 #include <stdlib.h>
@@ -99,6 +100,9 @@ static bool parse_parameter(
         *(const char **)field = sanitize_string(value);
     } else if (kind == FLAG && json_is_boolean(typed)) {
         *(bool *)field = json_is_true(typed);
+    } else if (kind == FLAG && in_query) {
+        *(bool *)field = spelling_is_true(text);
+        good = spelling_is_true(text) || spelling_is_false(text);
     } else if (kind == WORDS && json_is_array(value)) {
         *(json_t **)field = value;
         for (size_t i = 0; i < json_array_size(value); i++) {

@@ -1,5 +1,7 @@
 #include "api/datetime.h"
 
+#include "base/spelling.h"
+
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,34 +13,6 @@ int64_t datetime_now(void)
 
     clock_gettime(CLOCK_REALTIME, &now);
     return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
-/* Parses a duration such as "2h", "30m", "45s", "3d" or "1h30m". */
-static bool parse_duration(const char *text, int64_t *span_ms)
-{
-    static const struct {
-        const char *unit;
-        int64_t ms;
-    } units[] = {{"s", 1000}, {"m", 60000}, {"min", 60000}, {"h", 3600000}, {"d", 86400000}};
-    char *unit;
-    long long count = strtoll(text, &unit, 10);
-    size_t i;
-
-    if (!isdigit((unsigned char)text[0]) || count > 1000000) {
-        return false;
-    }
-    for (i = 0; i < sizeof units / sizeof units[0]; i++) {
-        size_t len = strlen(units[i].unit);
-        int64_t rest_ms = 0;
-
-        if (strncmp(unit, units[i].unit, len) == 0 &&
-            (unit[len] == '\0' ||
-             (units[i].ms > 1000 && strlen(text) < 24 && parse_duration(unit + len, &rest_ms)))) {
-            *span_ms = count * units[i].ms + rest_ms;
-            return true;
-        }
-    }
-    return false;
 }
 
 /* Converts `date` with `seconds_of`, which is mktime or timegm. Returns false for years before
@@ -136,7 +110,7 @@ enum baton_err datetime_parse_past(
 {
     int64_t span_ms;
 
-    if (parse_duration(text, &span_ms)) {
+    if (spelling_parse_duration(text, &span_ms)) {
         *wall_ms = now_ms - span_ms;
         return BATON_OK;
     }
@@ -154,7 +128,7 @@ enum baton_err datetime_parse_future(
 {
     int64_t span_ms;
 
-    if (parse_duration(text + (text[0] == '+'), &span_ms)) {
+    if (spelling_parse_duration(text + (text[0] == '+'), &span_ms)) {
         *wall_ms = now_ms + span_ms;
         return BATON_OK;
     }

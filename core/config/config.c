@@ -5,6 +5,8 @@
 #include "config/xml/xml.h"
 #include "engine/world.h"
 
+#include "base/spelling.h"
+
 #include <arpa/inet.h>
 #include <ifaddrs.h>
 #include <libxml/parser.h>
@@ -212,7 +214,7 @@ bool config_node_uses_sudo(const struct config_group *group, const struct config
 {
     int index = names_find(NAMES_OF(group->param, group->n_params), "sudo");
 
-    return index >= 0 && strcmp(group->param[index].value, "false") != 0 &&
+    return index >= 0 && !spelling_is_false(group->param[index].value) &&
            config_node_supports_sudo(node);
 }
 

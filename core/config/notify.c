@@ -1,6 +1,7 @@
 /* Reads <notify>, and translates its attributes into the settings of the shipped hooks. */
 #include "config/xml/attribute.h"
 
+#include "base/spelling.h"
 #include "base/text.h"
 #include "config/xml/value.h"
 #include "config/xml/xml.h"
@@ -125,7 +126,7 @@ static void check_plain_http(const struct reader *r, const xmlNode *node, const 
     const char *url = attribute_get_raw(r, node, kind);
     const char *tls = attribute_get_raw(r, node, "tls");
     bool is_plain = url != NULL && strncmp(url, "http://", 7) == 0;
-    bool is_allowed = tls != NULL && strcmp(tls, "no") == 0;
+    bool is_allowed = spelling_is_false(tls);
 
     if (is_plain && !is_allowed && !value_is_loopback_url(url)) {
         report_add_error(

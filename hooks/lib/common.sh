@@ -129,6 +129,42 @@ get_number_setting() {
     die $EX_CONFIG "$conf: $1 must be a number from $3 to $4"
 }
 
+# get_duration_setting NAME DEFAULT MIN MAX: prints a setting like 90, 90s or 1m30s in whole seconds, rounded up. Exits
+# if it is out of range.
+get_duration_setting() {
+    text=$(get_setting "$1" "$2")
+    case $text in
+    *[!0-9]* | 0?* | ??????*) seconds=$(parse_duration "$text") ;;
+    *) seconds=$text ;;
+    esac
+    if [ -z "$seconds" ] || [ "$seconds" -lt "$3" ] || [ "$seconds" -gt "$4" ]; then
+        die $EX_CONFIG "$conf: $1 must be a number of seconds from $3 to $4, or a duration like 90s or 2m"
+    fi
+    printf '%s' "$seconds"
+}
+
+# parse_duration TEXT: prints the seconds, or nothing if the text is invalid.
+parse_duration() {
+    printf '%s\n' "$1" | LC_ALL=C awk '
+        BEGIN { ms["ms"] = 1; ms["s"] = 1000; ms["m"] = ms["min"] = 60000; ms["h"] = 3600000; ms["d"] = 86400000 }
+        /^[0-9.]+$/ { $0 = $0 "s" }
+        /^([0-9]+(\.[0-9]+)?(ms|s|min|m|h|d))+$/ {
+            gsub(/[a-z]+/, " & ")
+            for (i = 1; i < NF; i += 2) sum += $i * ms[$(i + 1)]
+            if (sum < 1e12) printf "%d", (sum + 999) / 1000
+        }'
+}
+
+# get_tls_setting NAME [DEFAULT]: prints the setting, with a boolean as "no" or "required".
+get_tls_setting() {
+    value=$(get_setting "$@")
+    case $value in
+    false) echo no ;;
+    true | yes) echo required ;;
+    *) printf '%s' "$value" ;;
+    esac
+}
+
 # read_secret NAME: prints the first line, without CR, of the file that the setting NAME names; nothing if it is unset.
 read_secret() {
     secret_file=$(get_setting "$1")
@@ -157,7 +193,7 @@ format_tls_opt_out() {
 
 # require_https URL SETTING: exits if a request would cross the network unencrypted, unless the setting is "no".
 require_https() {
-    if ! is_protected_url "$1" && [ "$(get_setting "$2")" != no ]; then
+    if ! is_protected_url "$1" && [ "$(get_tls_setting "$2")" != no ]; then
         die $EX_CONFIG "nothing sent: http:// would expose the URL and its token;" \
             "use https://, or on a trusted network set $(format_tls_opt_out "$2")"
     fi

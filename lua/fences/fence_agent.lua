@@ -46,7 +46,7 @@ end
 
 function fence_agent.from_xml(element, list)
     local options = fence_levels.read_attributes(element, { power_on = "boolean", agent = "string",
-        secret = "string", secret_parameter = "string", timeout = "number" })
+        secret = "string", secret_parameter = "string", timeout = "duration" })
     local targets, owners = {}, {}
     for _, node in ipairs(group.nodes) do
         local target = read_settings(element, options, node)

@@ -49,7 +49,7 @@ local function read_machines(element)
 end
 
 function fence_hyper_v.from_xml(element, list)
-    local options = fence_levels.read_attributes(element, { power_on = "boolean", timeout = "integer" })
+    local options = fence_levels.read_attributes(element, { power_on = "boolean", timeout = "duration" })
     local vms = read_machines(element)
     local function make_power_request(node, verb)
         local vm = vms[node.name]

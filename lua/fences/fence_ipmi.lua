@@ -31,7 +31,7 @@ end
 
 function fence_ipmi.from_xml(element, list)
     local options = fence_levels.read_attributes(element, { power_on = "boolean", user = "string",
-        secret = "string", port = "integer", interface = "string", timeout = "number" })
+        secret = "string", port = "integer", interface = "string", timeout = "duration" })
     local targets, owners = {}, {}
     for _, node in ipairs(group.nodes) do
         local target = read_settings(element, options, node)

@@ -97,7 +97,7 @@ local function make_check(fence)
 end
 
 local function read_lease_seconds(element, list)
-    local seconds = fence_levels.read_attributes(element, { lease = "integer" }).lease or LEASE
+    local seconds = fence_levels.read_attributes(element, { lease = "duration" }).lease or LEASE
     if not group.share then
         fence_levels.raise_xml_error(element, 'the lease is kept on a share: add <share path="…"/> to the group')
     elseif list.self_fence then
@@ -107,7 +107,7 @@ local function read_lease_seconds(element, list)
     elseif seconds < LEASE_MIN or seconds > LEASE_MAX then
         fence_levels.raise_xml_error(element, "lease must be %d to %d seconds", LEASE_MIN, LEASE_MAX)
     end
-    return seconds
+    return math.ceil(seconds) -- The watcher counts whole seconds.
 end
 
 function fence_self.from_xml(element, list)

@@ -151,7 +151,7 @@ end
 
 local function read_settings(element, list)
     local server = fence_levels.read_attributes(element,
-        { server = "string!", system = "string", ssh_config = "string", timeout = "number" })
+        { server = "string!", system = "string", ssh_config = "string", timeout = "duration" })
     if server.system and server.system ~= "linux" and server.system ~= "windows" then
         fence_levels.raise_xml_error(element, 'system must be "linux" or "windows"')
     elseif not group.share and not remote.is_windows(group.nodes[1]) then

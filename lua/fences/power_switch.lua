@@ -1,5 +1,6 @@
 --- Common code of the fences that power a node off. It has the fence level, its confirmation and its preflight check.
 
+local boolean        = require "boolean"
 local cross_platform = require "cross_platform"
 local fence_levels   = require "fence_levels"
 local power_on       = require "power_on"
@@ -138,7 +139,7 @@ function power_switch.make_fence(element, list, switch)
         fence_levels.raise_xml_error(element, "timeout must be %d to %d seconds", TIMEOUT_MIN, TIMEOUT_MAX)
     end
     local restorer
-    if element.attributes["power-on"] == "false" then
+    if boolean.parse(element.attributes["power-on"]) == false then
         list.stays_off = list.stays_off or 'its fence has power-on="false"'
     else
         restorer = power_on.enable(list, switch)

@@ -71,7 +71,7 @@ end
 --- times. The result of the last attempt is returned.
 function retry(spec)
     local attempts = spec.attempts or 3
-    local pause = spec.pause or 1
+    local pause = require("duration").to_seconds(spec.pause or 1, "retry: pause")
     for i = 1, attempts do
         local broken = false
         local results = table.pack(xpcall(spec.run, function(why)

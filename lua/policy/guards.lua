@@ -13,11 +13,8 @@ local seconds    = duration.format
 
 local guards = {}
 
-local function validate_duration(value, name, least)
-    if type(value) ~= "number" or value < least then
-        error(("%s: expected at least %s seconds, not %s"):format(name, least,
-            type(value) == "string" and ("the text %q"):format(value) or tostring(value)), 4)
-    end
+local function read_duration(value, name)
+    value = duration.to_seconds(value, name)
     duration.record_argument(name, value)
     return value
 end
@@ -41,12 +38,12 @@ end
 
 -- Passes on the results of a guard inside another one, where the host can't check them.
 local function check_results(guard, ...)
-    local holds = ...
+    local holds, why, again = ...
     if holds ~= nil and type(holds) ~= "boolean" or select("#", ...) == 0 and guard_text.lacks_return(guard) then
         guard_text.reject_result(("%s: a guard must return true or false, not %s")
             :format(guard_text.where(guard), holds == nil and "nothing" or "a " .. type(holds)))
     end
-    return ...
+    return holds, why, again and duration.parse(again)
 end
 
 local function format_health_reason(node)
@@ -60,10 +57,10 @@ end
 --- Returns a guard that is true if the active node has been unhealthy, or the group without one, for `s` seconds. A
 --- node that is shutting down or can't start the service is unhealthy. The guard is false while the health is unknown.
 --- An external alarm that requests a failover (see the policy key `alerts`) makes it true at once.
----@param s number  seconds; 0: no delay
+---@param s Duration  0: no delay
 ---@return Guard
 function guards.active_unhealthy_for(s)
-    validate_duration(s, "active_unhealthy_for", 0)
+    s = read_duration(s, "active_unhealthy_for")
     return function(node, group)
         local active_node = group.active_node
         if active_node == nil then
@@ -98,10 +95,10 @@ end
 
 --- Returns a guard that is false for the first `s` seconds in which the active node's server is silent, but its service
 --- answers another node. An external alarm that requests a failover ends the delay.
----@param s number  seconds
+---@param s Duration
 ---@return Guard
 function guards.witness_delay(s)
-    validate_duration(s, "witness_delay", 0)
+    s = read_duration(s, "witness_delay")
     return function(node, group)
         local active_node = group.active_node
         local waited = active_node and active_node.witnessed_for
@@ -115,10 +112,10 @@ function guards.witness_delay(s)
 end
 
 --- Returns a guard that is true if no node has served for `s` seconds. An unhealthy node may still serve.
----@param s number  seconds
+---@param s Duration
 ---@return Guard
 function guards.service_down_for(s)
-    validate_duration(s, "service_down_for", 0)
+    s = read_duration(s, "service_down_for")
     return function(_, group)
         local down = group.down_for
         if not down then
@@ -134,10 +131,10 @@ end
 --- Returns a guard that is true if the node has a lower priority number than the active node, and has been a healthy
 --- standby for `s` seconds. An external all-clear that requests a failback (see the policy key `alerts`) skips the
 --- delay, but the node must still be healthy.
----@param s number  seconds
+---@param s Duration
 ---@return Guard
 function guards.preferred_healthy_for(s)
-    validate_duration(s, "preferred_healthy_for", 0)
+    s = read_duration(s, "preferred_healthy_for")
     return function(node, group)
         local active_node = group.active_node
         if active_node == nil then
@@ -299,9 +296,13 @@ function guards.within_hours(spec)
     require("resource").check_keys("within_hours", spec, "from, to, days, utc_offset")
     local from, to = parse_time_of_day(spec.from, "from"), parse_time_of_day(spec.to, "to")
     local days = parse_weekdays(spec.days)
+    local offset_hours = duration.parse(spec.utc_offset, "h")
+    if spec.utc_offset and not offset_hours then
+        error('within_hours: utc_offset must be like "2h" or "-3h30m"', 0)
+    end
     local name = ("%s to %s%s"):format(spec.from, spec.to, days and " on " .. table.concat(spec.days, ", ") or "")
     return function()
-        local offset = spec.utc_offset and spec.utc_offset * 3600 or local_time().utc_offset
+        local offset = offset_hours and offset_hours * 3600 or local_time().utc_offset
         local inside, s = is_in_window(wall() + offset, from, to, days)
         if s and not spec.utc_offset and local_time(wall() + s).utc_offset ~= offset then
             s = math.min(s, 1800 - wall() % 1800) -- Summer time begins or ends first, at a full or half hour.

@@ -10,7 +10,7 @@ local function describe(name, spec, keys)
 end
 
 --- Restarts the service on an unhealthy active node: from the first broken resource on, or else all but the addresses.
----@param spec? { attempts?: integer, within?: number, deadline?: number, when?: function }
+---@param spec? { attempts?: integer, within?: Duration, deadline?: Duration, when?: function }
 ---   at most `attempts` restarts (default: 1) in `within` seconds (default: 600). deadline: seconds per start
 ---   (default: the resource's timeout). when: replaces the condition
 ---@return Remediation
@@ -19,7 +19,7 @@ function remediation.restart(spec)
 end
 
 --- Adds lost floating addresses again, for example after a network restart on the node.
----@param spec? { attempts?: integer, within?: number }  at most `attempts` failed attempts (default: 2) in `within`
+---@param spec? { attempts?: integer, within?: Duration }  at most `attempts` failed attempts (default: 2) in `within`
 ---   seconds (600)
 ---@return Remediation
 function remediation.restore_addresses(spec)
@@ -33,7 +33,7 @@ function remediation.mount_shares()
 end
 
 --- Restarts the required services (the resources in `requires`) that have failed on a standby.
----@param spec? { attempts?: integer, within?: number }  at most `attempts` (default: one for each service) in
+---@param spec? { attempts?: integer, within?: Duration }  at most `attempts` (default: one for each service) in
 ---   `within` seconds (60)
 ---@return Remediation
 function remediation.restart_standbys(spec)

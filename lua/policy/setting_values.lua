@@ -1,6 +1,8 @@
 --- Holds the values of the settings, and rejects a <set> that is invalid or unknown. See settings.lua.
 
-local tables = require "tables"
+local boolean  = require "boolean"
+local duration = require "duration"
+local tables   = require "tables"
 
 local setting_values = {
     values = {},
@@ -58,8 +60,16 @@ local function validate_value(name, rule, value)
     if rule.kind == "string" and type(value) == "number" then
         value = tostring(value)
     end
-    if rule.kind == "boolean" and type(value) ~= "boolean" then
-        reject_value(name, value, "a boolean (true or false)", { "true", "false" })
+    if rule.kind == "boolean" then
+        if boolean.parse(value) == nil then
+            reject_value(name, value, "a boolean (true or false)", { "true", "false" })
+        end
+        value = boolean.parse(value)
+    elseif rule.kind == "duration" then
+        if not duration.parse(value) then
+            reject_value(name, value, "a duration, like 90, 90s or 10m")
+        end
+        value = duration.parse(value, rule.unit)
     elseif type(value) ~= rule.kind then
         reject_value(name, value, "a " .. rule.kind)
     end
@@ -85,6 +95,15 @@ local function get_default(rule)
     return rule
 end
 
+-- A policy that only changes the default of a duration keeps the rest of its rule.
+local function inherit_rule(name, rule)
+    local old = setting_values.rules[name]
+    if type(rule) == "table" or type(old) ~= "table" or old.kind ~= "duration" then
+        return rule
+    end
+    return tables.merge(tables.merge({}, old), { default = validate_value(name, old, rule) })
+end
+
 --- Adds settings, and reads their values. Raises an error for an invalid value.
 ---@param rules table<string, any>  as for settings.declare
 ---@param depth? number  default: that of the running file
@@ -92,9 +111,13 @@ function setting_values.declare(rules, depth)
     depth = depth or setting_values.depth or error("settings can be declared only while the policy is loaded", 3)
     for name, rule in pairs(rules) do
         if depth <= (declared_at[name] or math.huge) then
+            rule = inherit_rule(name, rule)
             local value = get_default(rule)
             if param[name] ~= nil then
                 value = validate_value(name, rule, param[name])
+                if type(value) == "boolean" or type(value) == "number" then
+                    param[name] = value -- Who reads `param` must not take "no" for true.
+                end
             end
             if declared_at[name] and value ~= setting_values.values[name] then
                 setting_values.version = setting_values.version + 1

@@ -8,6 +8,7 @@
 ---
 --- A <set> that is unknown, invalid or without effect is an error when the policy is loaded.
 
+local duration       = require "duration"
 local remote         = require "remote"
 local setting_values = require "setting_values"
 
@@ -27,7 +28,7 @@ function settings.choice(words)
 end
 
 --- Returns a rule for a setting whose default is nil.
----@param kind "string"|"number"|"boolean"
+---@param kind "string"|"number"|"boolean"|"duration"
 ---@return table rule
 function settings.optional(kind)
     return { kind = kind }
@@ -40,6 +41,26 @@ end
 ---@return table rule
 function settings.number(default, least, most)
     return { kind = "number", default = default, least = least, most = most }
+end
+
+--- Returns a rule for a duration, which the policy reads in seconds.
+---@param default? Duration  nil: the setting is optional
+---@param least? Duration  the minimum (default: 0)
+---@return table rule
+function settings.duration(default, least)
+    local rule = { kind = "duration", least = duration.to_seconds(least or 0, "settings.duration") }
+    if default ~= nil then
+        rule.default = duration.to_seconds(default, "settings.duration")
+    end
+    return rule
+end
+
+--- Returns a rule for a duration that is counted in another unit than seconds: by the policy, and as a bare number.
+---@param unit "m"|"h"|"d"
+---@param default number
+---@return table rule
+function settings.duration_in(unit, default)
+    return { kind = "duration", unit = unit, default = default, least = 0 }
 end
 
 --- Returns a rule for an integer within bounds, such as a count or a port.
@@ -72,28 +93,28 @@ local on_windows = remote.on_windows()
 setting_values.common = {
     sudo             = false, -- true if the ssh user is not root and needs sudo
 
-    every            = settings.number(2, 0.05),
-    timeout          = settings.number(1, 0.05),
+    every            = settings.duration(2, 0.05),
+    timeout          = settings.duration(1, 0.05),
     fall             = settings.integer(3, 1),
     rise             = settings.integer(2, 1),
-    status_deadline  = settings.number(on_windows and 10 or 5, 0.1), -- timeout of one status check
-    heartbeat        = settings.number(0, 0), -- with a fence: interval for pinging the active node; 0: off
-    check_timeout    = settings.number(10, 0.1), -- timeout of a resource's `check` command
-    share_every      = settings.number(10, 0), -- interval of the share probe; 0: no probe
+    status_deadline  = settings.duration(on_windows and 10 or 5, 0.1), -- timeout of one status check
+    heartbeat        = settings.duration(0, 0), -- with a fence: interval for pinging the active node; 0: off
+    check_timeout    = settings.duration(10, 0.1), -- timeout of a resource's `check` command
+    share_every      = settings.duration(10, 0), -- interval of the share probe; 0: no probe
     share_mounted    = true, -- false: the share is a directory inside a mount, not the mount point
     disk             = on_windows and "C:\\Windows\\Temp" or "/var/tmp", -- directory for the disk probe; "": no probe
-    clock_every      = settings.number(60, 0.05),
-    max_skew         = settings.number(2, 0), -- a larger clock offset raises a warning
+    clock_every      = settings.duration(60, 0.05),
+    max_skew         = settings.duration(2, 0), -- a larger clock offset raises a warning
 
     restarts         = settings.integer(1, 0), -- restarts on the active node before a failover
-    restarts_within  = settings.number(600, 1),
-    restart_deadline = settings.number(nil, 0.1), -- timeout of a restart; default: the resources' timeouts
-    upgrade_wait     = settings.number(600, 0), -- time for which a package manager may keep the service stopped
-    fail_after       = settings.number(0, 0), -- time for which the active node must be unhealthy before a failover
+    restarts_within  = settings.duration(600, 1),
+    restart_deadline = settings.duration(nil, 0.1), -- timeout of a restart; default: the resources' timeouts
+    upgrade_wait     = settings.duration(600, 0), -- time for which a package manager may keep the service stopped
+    fail_after       = settings.duration(0, 0), -- time for which the active node must be unhealthy before a failover
     failback         = true,
-    failback_after   = settings.number(600, 0), -- time for which the preferred node must be healthy
-    settle           = settings.number(10, 0),
-    deadline         = settings.number(nil, 0.1), -- start and stop timeout of resources that configure none
+    failback_after   = settings.duration(600, 0), -- time for which the preferred node must be healthy
+    settle           = settings.duration(10, 0),
+    deadline         = settings.duration(nil, 0.1), -- start and stop timeout of resources that configure none
     start_attempts   = settings.integer(3, 1),
     on_gain          = settings.optional "string", -- shell commands for a node that gains or loses the group
     on_loss          = settings.optional "string",

@@ -185,7 +185,7 @@ drbd.primary = require("origin").track("drbd.primary", drbd.primary)
 ---@return Resource
 function drbd.from_xml(element)
     local options = resource.read_attributes(element, { name = "string!" },
-        { start_timeout = "number", stop_timeout = "number" })
+        { start_timeout = "duration", stop_timeout = "duration" })
     options[1] = options.name
     local ok, made = pcall(drbd.primary, options)
     return ok and made or error(("%s: %s"):format(element.where, made), 0)

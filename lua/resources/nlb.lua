@@ -3,6 +3,7 @@
 -- Only one node of the cluster is started at a time (filtering mode Single Host, initial host state Stopped), so the
 -- started node has the address. Each script reads and changes only the node on which it runs.
 
+local duration   = require "duration"
 local powershell = require "powershell"
 local remote     = require "remote"
 local resource   = require "resource"
@@ -77,11 +78,20 @@ local function drain_connections(r, node, interface, seconds)
     end
 end
 
+-- Returns whole seconds. A bare number is minutes, as for Stop-NlbClusterNode.
+local function read_drain(value)
+    local minutes = duration.parse(value, "m")
+    if not minutes or minutes < 0 then
+        error(('nlb: drain must be a duration like "90s" or "10m", not %q'):format(tostring(value)), 0)
+    end
+    return math.floor(minutes * 60 + 0.5)
+end
+
 ---@class NlbOptions
 ---@field interface? string  the cluster's interface; needed only on a server that is in several clusters
----@field drain? number      minutes for open connections to end before a healthy node is stopped (default 0)
----@field start_timeout? number  seconds
----@field stop_timeout? number   seconds, after the drain
+---@field drain? Duration    for open connections to end before a healthy node is stopped; a bare number is minutes
+---@field start_timeout? Duration  seconds
+---@field stop_timeout? Duration   seconds, after the drain
 
 --- Returns the resource for the server's NLB node, which carries all addresses of the group. It is stopped before all
 --- other resources, whatever its position in the list, as in SmarterTools' failover guide.
@@ -89,7 +99,7 @@ end
 ---@return Resource
 function nlb.node(options)
     options = options or {}
-    local interface, drain_s = options.interface or ONLY_INTERFACE, math.ceil((options.drain or 0) * 60)
+    local interface, drain_s = options.interface or ONLY_INTERFACE, read_drain(options.drain or 0)
     local function make_request(script, effect)
         local request = powershell.request(script, interface)
         request.effect = effect
@@ -116,11 +126,11 @@ function nlb.node(options)
 end
 nlb.node = require("origin").track("nlb.node", nlb.node)
 
---- Returns the resource of <nlb interface="WAN" drain="5"/>.
+--- Returns the resource of <nlb interface="WAN" drain="5m"/>.
 ---@param element table  an entry of group.resources
 ---@return Resource
 function nlb.from_xml(element)
-    return nlb.node(resource.read_attributes(element, { interface = "string", drain = "number" }))
+    return nlb.node(resource.read_attributes(element, { interface = "string", drain = "string" }))
 end
 
 local NEIGHBOUR = script_file "nlb/neighbour.sh"

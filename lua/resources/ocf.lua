@@ -3,6 +3,7 @@
 -- The agents are installed on the nodes, so their meta-data are parsed there: see scripts/ocf.
 
 local commands = require "commands"
+local duration = require "duration"
 local remote   = require "remote"
 local resource = require "resource"
 
@@ -162,7 +163,7 @@ end
 ---@field agent string  "Filesystem", or with its provider: "heartbeat:Filesystem", "ocf:heartbeat:Filesystem"
 ---@field parameters? table<string, string|number|boolean>
 ---@field parameter_file? string  a file on the nodes with more parameters, such as passwords; one NAME=VALUE per line
----@field interval? number  seconds between two runs of the monitor action; by default 30 for a resource with a port or
+---@field interval? Duration  seconds between two runs of the monitor action; by default 30 for a resource with a port or
 ---   a probe, and otherwise the interval in the agent's meta-data
 
 --- Returns a resource that an OCF agent starts, stops and monitors. Raises an error for an agent that is known to need
@@ -186,7 +187,8 @@ function ocf.agent(options)
     local path = ("%s/resource.d/%s/%s"):format(ROOT, provider, agent)
     local environment = encode_environment(options, provider, agent)
     local is_probed = options.port or options.probe or options.probes or options.check
-    local interval = math.ceil(options.interval or is_probed and PROBED_INTERVAL or 0)
+    local usual_interval = is_probed and PROBED_INTERVAL or 0
+    local interval = math.ceil(duration.to_seconds(options.interval or usual_interval, "ocf.agent: interval"))
     local function make_agent_command(script)
         return remote.shell(script, commands.unit_name(name), environment, path, PARSER, interval,
             hash_fnv1a(environment))
@@ -210,7 +212,7 @@ ocf.agent = require("origin").track("ocf.agent", ocf.agent)
 ---@return Resource
 function ocf.from_xml(element)
     local options = resource.read_attributes(element,
-        { name = "string!", agent = "string!", interval = "number", parameter_file = "string" })
+        { name = "string!", agent = "string!", interval = "duration", parameter_file = "string" })
     options.parameters = element.settings
     local ok, made = pcall(ocf.agent, options)
     return ok and made or error(("%s: %s"):format(element.where, made), 0)

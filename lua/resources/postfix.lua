@@ -5,6 +5,7 @@
 -- lock itself and, if the lock is held, also requires a live master process.
 
 local commands = require "commands"
+local duration = require "duration"
 local remote   = require "remote"
 local resource = require "resource"
 local systemd  = require "systemd"
@@ -38,11 +39,12 @@ postfix.instance = require("origin").track("postfix.instance", postfix.instance)
 ---   since its last result. config: the configuration directory (default /etc/postfix)
 ---@return Probe
 function postfix.master_probe(spec)
+    local overdue = duration.to_seconds(spec.overdue, "postfix.master_probe: overdue")
     local request = { command = remote.shell(STATUS, spec.config or "/etc/postfix"), timeout = 3,
         query = "service:postfix.running" }
     return probe.custom { on = "active", timeout = 4, fall = 2, rise = 1, pure = true, run = function(node)
         local smtp = node[spec.smtp]
-        if smtp.status == "ok" and smtp.seen_for > spec.overdue and node:exec(request).code == 3 then
+        if smtp.status == "ok" and smtp.seen_for > overdue and node:exec(request).code == 3 then
             return false, "the master process of Postfix is dead"
         end
         return true, "no sign of a dead master process"

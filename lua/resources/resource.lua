@@ -3,6 +3,8 @@
 --- A kind of resource is a module that calls `resource.new`. The engine handles the order of the resources, the
 --- deadlines and the escalation of a stop. Callers add the step and the resource's name to an error.
 
+local boolean          = require "boolean"
+local duration         = require "duration"
 local remote           = require "remote"
 local resource_command = require "resource_command"
 local status_checker   = require "status_checker"
@@ -62,10 +64,10 @@ resource.configure {
 ---@field start_hook? string    the programs in hooks/NAME.d run before each start, and their failure fails the start
 ---@field before_stop? fun(node: Node)  runs before the stop command, and may wait
 ---@field after_stop? fun(node: Node)   runs when the resource is proven stopped, and may wait
----@field start_timeout? number seconds; set it only if configured, because it overrides a timeout that the status
+---@field start_timeout? Duration seconds; set it only if configured, because it overrides a timeout that the status
 ---   reports
----@field stop_timeout? number  seconds; set it only if configured, like start_timeout
----@field start_grace? number   seconds after a successful start in which the status may still be stopped or failed
+---@field stop_timeout? Duration  seconds; set it only if configured, like start_timeout
+---@field start_grace? Duration   seconds after a successful start in which the status may still be stopped or failed
 ---@field status_is_proof? boolean  the status "stopped" proves that nothing is left, even if the stop command has
 ---   failed
 ---@field address? boolean      the resource is a client address: if lost, it is restored without a service restart
@@ -93,10 +95,10 @@ local KEYS = {
     kind = "string", name = "string", system = "string", sim_name = "string", start = "command", stop = "command",
     start_hook = "string", recycle = "command",
     kill = "command", status = "command", parse = "function", explain = "command", before_stop = "function",
-    after_stop = "function", start_timeout = "number", stop_timeout = "number", address = "boolean",
+    after_stop = "function", start_timeout = "duration", stop_timeout = "duration", address = "boolean",
     exclusive = "boolean", stops_first = "boolean", port = "number", expect = "string", shared_port = "boolean",
     probes = "table", check = "string", checks = "table or function", unit = "string",
-    start_grace = "number", status_is_proof = "boolean", directory = "string", tripwire = "boolean",
+    start_grace = "duration", status_is_proof = "boolean", directory = "string", tripwire = "boolean",
     disk = "boolean", autostart = "table", interface = "string",
 }
 
@@ -156,7 +158,11 @@ function resource.new(spec, options)
         end
     end
     for key, value in pairs(r) do
-        check_field(r, key, value)
+        if KEYS[key] == "duration" then
+            r[key] = duration.to_seconds(value, ("resource %s: %s"):format(r.name, key))
+        else
+            check_field(r, key, value)
+        end
     end
     r.sim_name = r.sim_name or "service:" .. r.name
     r.exclusive = r.exclusive ~= false
@@ -195,24 +201,28 @@ function resource.is_resource(value)
 end
 
 local COMMON_ATTRIBUTES = { port = "integer", expect = "string", shared_port = "boolean", check = "string",
-    start_timeout = "number", stop_timeout = "number" }
+    start_timeout = "duration", stop_timeout = "duration" }
+
+local function unless_negative(number)
+    if number and number >= 0 then
+        return number
+    end
+end
 
 local CONVERT = {
     string = tostring,
-    number = function(text)
-        local number = tonumber(text)
-        if number and number >= 0 then
-            return number
-        end
-    end,
+    number = function(text) return unless_negative(tonumber(text)) end,
+    duration = function(text) return unless_negative(duration.parse(text)) end,
     integer = function(text) return math.tointeger(tonumber(text:match "^%d+$" or "")) end,
-    boolean = function(text) return ({ ["true"] = true, ["false"] = false })[text] end,
+    boolean = boolean.parse,
 }
+local EXAMPLES = { duration = "; write 90, 90s or 10m", boolean = "; write true or false" }
 
 --- Reads the attributes of a child of <resources>, for a kind's `from_xml`. A "-" in a name becomes "_". Raises an
 --- error for a missing or invalid attribute, or one that is neither in `types` nor an option of resource.new.
 ---@param element { tag: string, attributes: table<string, string>, where: string }
----@param types table<string, string>  by attribute: "string", "number", "integer" or "boolean"; append "!" if required
+---@param types table<string, string>  by attribute: "string", "number", "integer", "duration" (read as seconds) or
+---   "boolean"; append "!" if required
 ---@param common? table<string, string>  attributes to accept instead of the options of resource.new
 ---@return table options
 function resource.read_attributes(element, types, common)
@@ -230,7 +240,7 @@ function resource.read_attributes(element, types, common)
         end
         options[key] = CONVERT[known[key]](text)
         if options[key] == nil then
-            raise_xml_error("%s=%q is not a valid %s", name, text, known[key])
+            raise_xml_error("%s=%q is not a valid %s%s", name, text, known[key], EXAMPLES[known[key]] or "")
         end
     end
     for key, wanted in pairs(types) do

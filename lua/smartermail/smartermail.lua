@@ -27,17 +27,17 @@ local SETTINGS = {
     api_secret       = settings.optional "string", -- name of the <secret> with the password
     api_ca_file      = settings.optional "string", -- CA certificates to use instead of the system's
     api_services     = settings.optional "string", -- services that must run, as the API names them: "smtp, imap"
-    api_every        = settings.number(30, 1),
+    api_every        = settings.duration(30, 1),
     spool_growth     = settings.number(500, 0), -- alert if the spool grows by more in spool_over seconds; 0: off
-    spool_over       = settings.number(900, 1),
+    spool_over       = settings.duration(900, 1),
     licence_until    = settings.optional "string", -- the licence's end: "2027-06-30"
-    licence_days     = settings.number(14, 0), -- the readiness check fails if it ends in fewer days
+    licence_days     = settings.duration_in("d", 14), -- the readiness check fails if it ends in fewer days
 
     -- For preflight, baton init and baton migrate.
     old_paths        = settings.paths(), -- comma-separated prefixes, besides mail_folder, that moved to the share
     local_paths      = settings.paths(), -- prefixes of paths that stay on each server's local disk
     failover_file    = settings.path(), -- path of failoverConfig.xml or failoverConfig.json, if not the default
-    copy_deadline    = settings.number(172800, 1), -- timeout in seconds for one pass of a copy
+    copy_deadline    = settings.duration(172800, 1), -- timeout in seconds for one pass of a copy
 }
 
 --- Declares the settings of SmarterMail, and those in `rules`.

@@ -9,6 +9,9 @@
 --- A function marked "Waits" suspends the calling task while other tasks run. Such functions are allowed in resource
 --- commands, actions and custom probes. In `health`, guards and `when` they raise an error.
 
+--- Seconds, or a text with a unit: 90, "90s", "10m".
+---@alias Duration number|string
+
 -- ---- Nodes and the group ---------------------------------------------------------------
 
 --- The status of one probe on one node, such as `node.smtp`.
@@ -138,11 +141,11 @@ param = {}
 ---   (default: the node is unhealthy)
 ---@field run "restart"|Action|fun(node: Node): boolean?, string?  a function(node) that repairs, and may wait. It
 ---   fails by returning false or a failed Result. "restart" is the repair of `remediation.restart`
----@field deadline? number       seconds for one attempt (default: 10); for "restart", for each start (default: the
+---@field deadline? Duration       seconds for one attempt (default: 10); for "restart", for each start (default: the
 ---   resource's timeout)
 ---@field requirement? boolean   this repairs a requirement and starts no resource, so it runs while a requirement fails
 ---@field attempts? integer      maximum attempts in `within` seconds, after which a failover may follow (default: 2)
----@field within? number         the period for `attempts`, in seconds (default: 60)
+---@field within? Duration         the period for `attempts`, in seconds (default: 60)
 ---@field on? "active"|"any"     "any": repair the standbys too (default: "active")
 
 --- The moves that an external monitoring system may trigger by reporting "down" or "all clear". An alarm skips the
@@ -191,11 +194,11 @@ function policy(spec) end
 
 --- The keys that all periodic probes accept.
 ---@class ProbeOptions
----@field every? number    the interval in seconds (default: 2)
----@field timeout? number  seconds (default: 1; for exec and custom 10)
+---@field every? Duration    the interval in seconds (default: 2)
+---@field timeout? Duration  seconds (default: 1; for exec and custom 10)
 ---@field warn_only? boolean  a failure is shown in the status, history and metrics, but the default `health` ignores
 ---   it (default: false). For a hook's notification, use a `check`, whose failure is the event `unready`
----@field response_timeout? number seconds to wait for a response once connected, for tcp with `expect`, smtp, imap,
+---@field response_timeout? Duration seconds to wait for a response once connected, for tcp with `expect`, smtp, imap,
 ---   pop3 and http. After that the probe fails at once, regardless of `fall` (default: 30)
 ---@field fall? integer    consecutive failed or unknown results that change the status (default: 3)
 ---@field rise? integer    consecutive successes that change the status (default: 2)
@@ -226,8 +229,8 @@ function probe.ssh(spec) end
 
 --- The keys of `probe.ping`.
 ---@class PingProbe : ProbeOptions
----@field every? number    seconds between two pings (default: 0.1)
----@field timeout? number  seconds; must exceed the round-trip time (default: half of `every`)
+---@field every? Duration    seconds between two pings (default: 0.1)
+---@field timeout? Duration  seconds; must exceed the round-trip time (default: half of `every`)
 ---@field host? string     the IP address to ping (default: the node's address)
 
 --- Returns a heartbeat probe, which sends ICMP echoes. A missed echo runs all other probes of the node at once. If the
@@ -324,7 +327,7 @@ function probe.share(spec) end
 
 --- The keys of `probe.clock`.
 ---@class ClockProbe : ProbeOptions
----@field max_skew? number  the largest allowed clock offset, in seconds (default: 2)
+---@field max_skew? Duration  the largest allowed clock offset, in seconds (default: 2)
 
 --- Returns a probe that compares the node's clock with the controller's and another node's. `value` is the offset.
 ---@param spec? ClockProbe
@@ -388,7 +391,7 @@ function probe.neighbour(spec) end
 function probe.clients(spec) end
 
 ---@class AlertProbe
----@field expires? number  seconds after which the status becomes unknown again (default: 86400)
+---@field expires? Duration  seconds after which the status becomes unknown again (default: 86400)
 ---@field on? "all"|"active"|"others"  the nodes to which the probe applies (default: "all")
 
 --- Returns a probe whose status a monitoring system sets with `baton alert` or the API: failed after "down", ok after
@@ -411,9 +414,9 @@ function probe.alert(spec) end
 ---@field is_off? StatusCheck  for a fence: returns whether the node is off, without side effects (default: `status`)
 ---@field effect? string      the action's effect for the simulator, as RESOURCE.VERB: "service:postfix.stop",
 ---   "address.add"
----@field deadline? number    timeout in seconds of one attempt (default: 10)
+---@field deadline? Duration    timeout in seconds of one attempt (default: 10)
 ---@field attempts? integer   the maximum number of attempts (default: 1)
----@field retry? number       seconds between attempts (default: 1)
+---@field retry? Duration       seconds between attempts (default: 1)
 ---@field powers_off? boolean  for a fence: it switches the server off, so its success counts for all groups there
 
 --- Creates an action, for use as a fence level or a remediation.
@@ -439,7 +442,7 @@ function hook(event) end
 ---   detail, and advice. May wait
 ---@field advice? string   the advice to show if the check fails and `run` returns none
 ---@field on? "each"|"group"  run the check for each node, or once without a node (default: "each")
----@field timeout? number  seconds (default: 30)
+---@field timeout? Duration  seconds (default: 30)
 ---@field per_server? boolean  a pass counts for all groups on the server that have the same login and fences
 ---@field preflight_only? boolean  batond does not repeat the check for the standby's readiness
 
@@ -465,7 +468,7 @@ function check(spec) end
 ---@field instructions? string  instructions for a manual step, which has no `run`. `status` verifies the step when the
 ---   operator reports it done
 ---@field question? boolean `instructions` is a question to confirm, and `status` only returns whether it can be skipped
----@field deadline? number  timeout in seconds of `run` or `undo` (default: 60)
+---@field deadline? Duration  timeout in seconds of `run` or `undo` (default: 60)
 ---@field after? string     the name of an earlier step that affects this step's `status`. If the earlier step would
 ---   run, a dry run calls `plan` instead of `status`. Once this step has begun, the earlier one is not checked again
 ---@field undo_until? string     the name of a later step: if the run ends before that step is done, this step is undone
@@ -570,7 +573,7 @@ function from_base64(text) end
 ---@field input? string       the command's standard input
 ---@field env? table<string, string>      environment variables
 ---@field secrets? table<string, string>  environment variables whose values name a <secret>; masked in the output
----@field timeout? number     seconds (default: 10)
+---@field timeout? Duration     seconds (default: 10)
 ---@field output_max? integer bytes to keep of each stream: on a node, the start of stdout and the end of stderr
 ---@field effect? string      the command's effect for the simulator, as RESOURCE.VERB. The verbs stop, down, delete,
 ---   remove and off take RESOURCE down; all others bring it up. "service:postfix.stop" stops one service,
@@ -607,7 +610,7 @@ function exec(request) end
 ---@field secret? string      name of a secret, sent as a bearer token
 ---@field body_secret? string name of a secret whose JSON-escaped value replaces each {{secret}} in the body
 ---@field body_max? integer   bytes to keep of the response body
----@field timeout? number     seconds (default: 10)
+---@field timeout? Duration     seconds (default: 10)
 ---@field effect? string      the request's effect for the simulator, as in ExecRequest
 ---@field query? string       the condition that the request tests, for the simulator, as in ExecRequest
 
@@ -620,7 +623,7 @@ function http(request) end
 ---@field host string
 ---@field port integer
 ---@field expect? string   the required prefix of the server's first line
----@field timeout? number  seconds (default: 10)
+---@field timeout? Duration  seconds (default: 10)
 
 --- Opens a TCP connection, and reads the first line if `expect` is given. Waits.
 ---@param request TcpRequest
@@ -629,8 +632,8 @@ function tcp(request) end
 
 ---@class SshRequest
 ---@field node Node|string
----@field timeout? number   seconds (default: 1)
----@field response_timeout? number  seconds for a login, once the node has accepted the connection (default: 0)
+---@field timeout? Duration   seconds (default: 1)
+---@field response_timeout? Duration  seconds for a login, once the node has accepted the connection (default: 0)
 
 --- Checks whether a node's sshd answers, as probe.ssh does. Waits.
 ---@param request SshRequest
@@ -644,10 +647,10 @@ function ssh(request) end
 ---@field tls? "none"|"starttls"|"tls"  the encryption (default: "none")
 ---@field verify? boolean
 ---@field ca_file? string
----@field timeout? number  seconds (default: 10)
+---@field timeout? Duration  seconds (default: 10)
 
 --- Sends an ICMP echo request to an address. Waits.
----@param request { host: string, timeout?: number }  timeout: seconds (default: 1)
+---@param request { host: string, timeout?: Duration }  timeout: seconds (default: 1)
 ---@return Result
 function ping(request) end
 
@@ -664,7 +667,7 @@ function mail(request) end
 ---@field address? string    the address with its prefix length (default: the group's first floating address)
 ---@field per_server? boolean  in a probe: one request may carry the addresses of all groups (default: false)
 ---@field label? string      the label of an added IPv4 address, such as "eth0:mail"
----@field timeout? number    seconds (default: 10)
+---@field timeout? Duration    seconds (default: 10)
 
 --- Adds, removes, checks or announces a floating address on a node. batond does this itself if the transport is local;
 --- otherwise it uses a long-running `ip` process on the node, so that a request takes one round trip. Waits.
@@ -673,7 +676,7 @@ function mail(request) end
 function address(request) end
 
 --- Suspends the calling task for this many seconds. Waits.
----@param seconds number
+---@param seconds Duration
 function sleep(seconds) end
 
 --- Runs the functions concurrently, and returns when all have finished. Waits.
@@ -682,7 +685,7 @@ function parallel(...) end
 
 ---@class RetrySpec
 ---@field attempts? integer  the maximum number of attempts (default: 3)
----@field pause? number      seconds between attempts (default: 1)
+---@field pause? Duration      seconds between attempts (default: 1)
 ---@field run fun(): any, string?
 
 --- Calls `run` until it succeeds. An error, false, nil with a reason, and a Result that is not ok are failures. Waits.
@@ -691,7 +694,7 @@ function parallel(...) end
 function retry(spec) end
 
 --- Calls f(…), and cancels the call after `seconds`. Waits.
----@param seconds number
+---@param seconds Duration
 ---@param f function
 ---@param ... any  arguments for f
 ---@return any ...  the results of f, or nil and "timed out after N s"
@@ -732,24 +735,24 @@ function secret(name) end
 -- ---- Guards ------------------------------------------------------------------------------
 
 --- Returns a guard that is true if no node has served for `s` seconds.
----@param s number
+---@param s Duration
 ---@return Guard
 function service_down_for(s) end
 
 --- Returns a guard that is true if the active node has been unhealthy, or the group without one, for `s` seconds. A
 --- node that is shutting down or can't start the service is unhealthy.
----@param s number
+---@param s Duration
 ---@return Guard
 function active_unhealthy_for(s) end
 
 --- Returns a guard that is false for the first `s` seconds in which the active node's server is silent, but its service
 --- answers another node. An external alarm that requests a failover ends the delay.
----@param s number  seconds
+---@param s Duration  seconds
 ---@return Guard
 function witness_delay(s) end
 
 --- Returns a guard that is true if the node is preferred over the active node, and a healthy standby for `s` seconds.
----@param s number
+---@param s Duration
 ---@return Guard
 function preferred_healthy_for(s) end
 
@@ -775,6 +778,6 @@ function negate(guard) end
 
 --- Returns a guard that is true within a time window, such as { from = "22:00", to = "04:00", days = { "sat" } }. The
 --- times are batond's local time, unless `utc_offset` gives hours. `days` are those on which the window begins.
----@param spec { from: string, to: string, days?: string[], utc_offset?: number }
+---@param spec { from: string, to: string, days?: string[], utc_offset?: Duration }
 ---@return Guard
 function within_hours(spec) end

@@ -16,10 +16,10 @@ function scenario(name) end
 
 --- The time range of an expectation. By default a state is checked at the end, and a text or row at any time.
 ---@class When
----@field from? number  throughout, from this time on
----@field to? number    throughout, until this time
----@field by? number    at least once by this time, and not before `from`
----@field at? number    exactly at this time
+---@field from? Duration  throughout, from this time on
+---@field to? Duration    throughout, until this time
+---@field by? Duration    at least once by this time, and not before `from`
+---@field at? Duration    exactly at this time
 
 --- Overrides settings of the configuration; `fence = "hook"` or `"none"` replaces its <fence> elements.
 ---@param settings table<string, string|number|boolean>
@@ -32,19 +32,19 @@ function set(settings) end
 function running(nodes) end
 
 --- Runs one or more actions at a time, or at a step of a move.
----@param when number|StepTrigger
+---@param when Duration|StepTrigger
 ---@param ... ScenarioAction
 ---@return ScenarioItem
 function at(when, ...) end
 
 --- Selects a step for `at` by its name in the timeline ("start postfix"), its kind ("start") or its action.
 ---@param name string
----@param options? { on?: string, nth?: integer, ends?: boolean, after?: number }
+---@param options? { on?: string, nth?: integer, ends?: boolean, after?: Duration }
 ---@return StepTrigger
 function step(name, options) end
 
 --- Sets the end of the scenario; the default is 60 seconds after the last time that it mentions.
----@param time number
+---@param time Duration
 ---@return ScenarioItem
 function ends(time) end
 
@@ -60,25 +60,25 @@ assume = {}
 --- Assumes that a node has been in its state for `seconds`. All assumptions have one time. Until then the policy
 --- repairs and moves nothing, and the story begins there.
 ---@param node string
----@param seconds number
+---@param seconds Duration
 ---@return ScenarioAction
 function assume.state_for(node, seconds) end
 
 --- Assumes that a node's health has not changed for `seconds`.
 ---@param node string
----@param seconds number
+---@param seconds Duration
 ---@return ScenarioAction
 function assume.health_for(node, seconds) end
 
 --- Assumes that a remediation, such as "restart in place", was tried `seconds` ago.
 ---@param node string
 ---@param remediation string
----@param seconds number
+---@param seconds Duration
 ---@return ScenarioAction
 function assume.attempt(node, remediation, seconds) end
 
 --- Assumes a failover `seconds` ago. List the oldest first.
----@param seconds number
+---@param seconds Duration
 ---@return ScenarioAction
 function assume.failover(seconds) end
 
@@ -252,14 +252,14 @@ function end_outside_unit(node, service) end
 --- Restarts a service by hand. Its unit is active after the times of `slow_stop` and `slow_start`, and its port opens
 --- `seconds` later. A node without the permit starts nothing.
 ---@param node string
----@param seconds number
+---@param seconds Duration
 ---@param service? string
 ---@return ScenarioAction
 function restart_service(node, seconds, service) end
 
 --- Lets a package manager stop a service, run for `seconds`, and leave the service stopped.
 ---@param node string
----@param seconds number
+---@param seconds Duration
 ---@param service? string
 ---@return ScenarioAction
 function upgrade_service(node, seconds, service) end
@@ -310,21 +310,21 @@ function fill_share(node) end
 
 --- Makes each start of a service take `seconds`. The start continues if its command is cancelled.
 ---@param node string
----@param seconds number
+---@param seconds Duration
 ---@param service? string
 ---@return ScenarioAction
 function slow_start(node, seconds, service) end
 
 --- Makes each stop of a service take `seconds`, unless the service is killed first.
 ---@param node string
----@param seconds number
+---@param seconds Duration
 ---@param service? string
 ---@return ScenarioAction
 function slow_stop(node, seconds, service) end
 
 --- Makes each start of a service wait `seconds` in the job queue, unless a stop cancels it.
 ---@param node string
----@param seconds number
+---@param seconds Duration
 ---@param service? string
 ---@return ScenarioAction
 function queue_start(node, seconds, service) end
@@ -379,7 +379,7 @@ function lossy(one, other, fraction, options) end
 --- Adds a delay of `seconds` to the link between two places.
 ---@param one string
 ---@param other string
----@param seconds number
+---@param seconds Duration
 ---@param options? { one_way?: boolean }  one_way: only from the first place to the second
 ---@return ScenarioAction
 function slow(one, other, seconds, options) end
@@ -408,7 +408,7 @@ function restore_share(node) end
 
 --- Moves the wall clock of a node or of "controller" by `seconds`.
 ---@param node string
----@param seconds number  -3600 sets the clock back one hour
+---@param seconds Duration  -3600 sets the clock back one hour
 ---@return ScenarioAction
 function jump_clock(node, seconds) end
 
@@ -442,7 +442,7 @@ function fill_disk() end
 function free_disk() end
 
 --- Delays the next response that is due by `seconds`.
----@param seconds number
+---@param seconds Duration
 ---@return ScenarioAction
 function postpone(seconds) end
 
@@ -460,21 +460,21 @@ function action_fails(effect, options) end
 
 --- Makes requests with an effect take `seconds` longer.
 ---@param effect string
----@param seconds number
+---@param seconds Duration
 ---@param options? EffectOptions
 ---@return ScenarioAction
 function action_slow(effect, seconds, options) end
 
 --- Makes requests with an effect arrive `seconds` late, even if they were cancelled meanwhile.
 ---@param effect string
----@param seconds number
+---@param seconds Duration
 ---@param options? EffectOptions
 ---@return ScenarioAction
 function action_late(effect, seconds, options) end
 
 --- Delivers requests with an effect again after `seconds`. The daemon's own machine is not affected.
 ---@param effect string
----@param seconds number
+---@param seconds Duration
 ---@param options? EffectOptions
 ---@return ScenarioAction
 function action_twice(effect, seconds, options) end
@@ -538,7 +538,7 @@ function roll_back_store() end
 -- ---- The daemon, commands and alerts --------------------------------------------------------------------
 
 ---@class KillOptions: EditOptions
----@field restart? number        seconds until batond starts again; the default is never
+---@field restart? Duration        seconds until batond starts again; the default is never
 ---@field records? "kept"|"lost" fate of journal records not yet confirmed as durable; the default is "lost"
 
 --- Kills batond at once; in a pool, name the controller first: `kill_daemon("controller2", { restart = 2 })`.
@@ -621,7 +621,7 @@ function confirm_stopped(node, options) end
 
 --- Runs `baton maintenance` for a node; the option `ends` is `--until`, as a time of the scenario.
 ---@param node string
----@param options? { reason?: string, ends?: number }
+---@param options? { reason?: string, ends?: Duration }
 ---@return ScenarioAction
 function maintenance(node, options) end
 
@@ -634,14 +634,14 @@ function end_maintenance(node, options) end
 alert = {}
 
 --- Sends a monitoring system's alarm that a node is down or, without a node, that the service is down.
----@param node? string|{ name?: string, text?: string, since?: number }
----@param options? { name?: string, text?: string, since?: number }  `since`: when the alarm began
+---@param node? string|{ name?: string, text?: string, since?: Duration }
+---@param options? { name?: string, text?: string, since?: Duration }  `since`: when the alarm began
 ---@return ScenarioAction
 function alert.down(node, options) end
 
 --- Sends a monitoring system's all-clear for a node or, without a node, for the service.
----@param node? string|{ name?: string, text?: string, since?: number }
----@param options? { name?: string, text?: string, since?: number }
+---@param node? string|{ name?: string, text?: string, since?: Duration }
+---@param options? { name?: string, text?: string, since?: Duration }
 ---@return ScenarioAction
 function alert.clear(node, options) end
 
@@ -698,7 +698,7 @@ function expect.serves(node, when) end
 function expect.blocked(kind, when) end
 
 --- Expects that no single outage of the client lasts longer than `at_most` seconds.
----@param bound { at_most: number, from?: number, to?: number }
+---@param bound { at_most: Duration, from?: Duration, to?: Duration }
 ---@return ScenarioItem
 function expect.outage(bound) end
 

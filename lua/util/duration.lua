@@ -1,6 +1,51 @@
---- Formats durations for the messages of guards and checks.
+--- Parses durations, as core/base/spelling.h does, and formats them for messages.
 
 local duration = {}
+
+local UNIT_MS = { ms = 1, s = 1000, m = 60000, min = 60000, h = 3600000, d = 86400000 }
+
+-- Returns the milliseconds of numbers with units, like "1h30m", or nil.
+local function sum_parts(text)
+    local ms = 0.0
+    repeat
+        local digits, unit, rest = text:match "^(%d[%d.]*)(%l+)(.*)"
+        if not UNIT_MS[unit] or not tonumber(digits) or digits:find "%.$" then
+            return nil
+        end
+        ms, text = ms + tonumber(digits) * 1.0 * UNIT_MS[unit], rest
+    until text == ""
+    return math.floor(ms + 0.5)
+end
+
+--- Returns the seconds of a duration like 90, "90s" or "10m", or nil if the value is none. It may have a sign.
+---@param value any
+---@param unit? "m"|"h"|"d"  the unit of a bare number and of the result, instead of seconds
+---@return number?
+function duration.parse(value, unit)
+    if type(value) ~= "string" or tonumber(value) then
+        return tonumber(value)
+    end
+    local sign, text = value:match "^([-+]?)(.*)"
+    local ms = sum_parts(text)
+    if not ms then
+        return nil
+    end
+    local count = (sign == "-" and -ms or ms) / UNIT_MS[unit or "s"]
+    return math.tointeger(count) or count
+end
+
+--- Like `duration.parse`, but raises an error for an invalid or negative duration.
+---@param value any
+---@param name string  the key or function, for the error
+---@return number seconds
+function duration.to_seconds(value, name)
+    local seconds = duration.parse(value)
+    if not seconds or seconds < 0 then
+        local shown = type(value) == "string" and ("%q"):format(value) or tostring(value)
+        error(('%s: expected at least 0 seconds, or a duration like "90s" or "10m", not %s'):format(name, shown), 0)
+    end
+    return seconds
+end
 
 --- Formats a duration as "4 s" or "2.5 s". Unlike "%d", this accepts fractions.
 ---@param s number  seconds

@@ -50,7 +50,7 @@ end)
 
 test("active_unhealthy_for: an invalid duration is refused when the policy is loaded", function()
     local guards = minihost.new {}.require "guards"
-    refuses(function() guards.active_unhealthy_for("5") end, 'expected at least 0 seconds, not the text "5"')
+    refuses(function() guards.active_unhealthy_for("5x") end, 'like "90s" or "10m", not "5x"')
     refuses(function() guards.preferred_healthy_for(-1) end, "preferred_healthy_for")
 end)
 

@@ -90,7 +90,7 @@ end)
 
 test("postfix: a setting that it doesn't know, or of the wrong kind, is refused", function()
     refuses(function() postfix { evrey = 1 } end, 'set name="evrey": this policy has no such setting; there are: ')
-    refuses(function() postfix { every = "often" } end, 'set name="every": expected a number, not "often"')
+    refuses(function() postfix { every = "often" } end, 'set name="every": expected a duration, like 90')
     refuses(function() postfix { fall = 0 } end, 'set name="fall": expected at least 1, not "0"')
     refuses(function() postfix { standby = "warm" } end, 'expected one of hot, cold, not "warm"')
     refuses(function() postfix { failback = 1 } end, 'set name="failback": expected a boolean (true or false)')

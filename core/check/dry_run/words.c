@@ -5,8 +5,9 @@
  *
  * "at TIME" belongs to the events after it; but if the line ends with a time, to the event before.
  */
-#include "config/xml/value.h"
 #include "internal.h"
+
+#include "base/spelling.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -83,23 +84,6 @@ static bool is_number(const char *word)
            (rest[0] == '\0' || (rest[0] == '.' && rest[1 + strspn(rest + 1, DIGITS)] == '\0'));
 }
 
-/* Parses "90", "1.5s" or "2m". */
-static bool parse_time(const char *word, int64_t *ms)
-{
-    size_t len = strspn(word, DIGITS ".");
-    json_t *number =
-        json_loadb(word, len, JSON_DECODE_ANY, NULL); /* strtod depends on the locale */
-    char *unit = text_format_alloc("1%s", word[len] != '\0' ? word + len : "s");
-    const char *expected;
-    bool is_valid = number != NULL && json_number_value(number) < 1e9 &&
-                    value_parse_duration(unit, ms, &expected);
-
-    *ms = is_valid ? llround(json_number_value(number) * (double)*ms) : 0;
-    json_decref(number);
-    free(unit);
-    return is_valid;
-}
-
 void words_write_string(FILE *out, const char *text)
 {
     fputc('"', out);
@@ -116,9 +100,13 @@ static void write_value(FILE *out, const struct dry_run *dry_run, const char *wo
     int64_t ms;
 
     is_text = is_text || is_node(dry_run, word);
-    if (!is_text && (is_number(word) || strcmp(word, "true") == 0 || strcmp(word, "false") == 0)) {
+    if (!is_text && is_number(word)) {
         fputs(word, out);
-    } else if (!is_text && parse_time(word, &ms)) {
+    } else if (!is_text && spelling_is_true(word)) {
+        fputs("true", out);
+    } else if (!is_text && spelling_is_false(word)) {
+        fputs("false", out);
+    } else if (!is_text && spelling_parse_duration(word, &ms)) {
         fputs(TIME(ms), out);
     } else {
         words_write_string(out, word);
@@ -154,7 +142,7 @@ static void write_event(FILE *out, const struct dry_run *dry_run, const struct t
         }
         fprintf(out, "%s[\"%.*s\"] = ", has_options ? "" : "{ ", (int)key, word);
         has_options = true;
-        if (has_key(word, "ends") && parse_time(word + 5, &ms)) {
+        if (has_key(word, "ends") && spelling_parse_duration(word + 5, &ms)) {
             fputs(TIME(dry_run->present_ms + ms), out);
         } else {
             write_value(out, dry_run, word + key + 1, has_key(word, "reason"));
@@ -212,7 +200,8 @@ static enum baton_err parse_events(
         struct typed_event event = {find_event(get_word(dry_run, i)), i + 1, 0, at_ms};
 
         if (strcmp(get_word(dry_run, i), "at") == 0) {
-            if (!parse_time(get_word(dry_run, i + 1), &at_ms) || at_ms > SCENARIO_NEAR_MAX_MS) {
+            if (!spelling_parse_duration(get_word(dry_run, i + 1), &at_ms) ||
+                at_ms > SCENARIO_NEAR_MAX_MS) {
                 return baton_fail(
                     error, BATON_INVALID,
                     "'at %.40s': write a time from now, such as 90, 90s or 5m; at most a day",

@@ -1,5 +1,6 @@
 #include "config/xml/attribute.h"
 
+#include "base/spelling.h"
 #include "config/xml/value.h"
 #include "config/xml/xml.h"
 
@@ -162,8 +163,12 @@ char *attribute_get_trusted_path(
 
 bool attribute_get_flag(const xmlNode *node, const char *name, bool fallback)
 {
-    static const char *const words[] = {"no", "yes"};
-    int word = attribute_get_choice(node, name, words, 2);
+    xmlChar *text = xmlGetProp(node, (const xmlChar *)name);
+    char word[8] = "";
 
-    return word >= 0 ? word == 1 : fallback;
+    if (text != NULL) {
+        sscanf((const char *)text, "%7s", word); /* The schema allows spaces around the word. */
+    }
+    xmlFree(text);
+    return fallback ? !spelling_is_false(word) : spelling_is_true(word);
 }

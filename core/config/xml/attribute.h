@@ -36,7 +36,7 @@ size_t attribute_get_memory(const struct reader *r, const xmlNode *node);
  * schema check reports unknown values. */
 int attribute_get_choice(
     const xmlNode *node, const char *name, const char *const *words, int count);
-/* Returns an XML attribute "yes" or "no" as a bool; `fallback` for any other value or none. */
+/* Returns a boolean XML attribute; `fallback` if it is invalid or missing. */
 bool attribute_get_flag(const xmlNode *node, const char *name, bool fallback);
 
 /* Sets `*field` to `value`, unless `value` is NULL. */

@@ -1,5 +1,6 @@
 #include "config/xml/value.h"
 
+#include "base/spelling.h"
 #include "base/text.h"
 
 #include <arpa/inet.h>
@@ -14,7 +15,7 @@
 #define UPPER   "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define DIGITS  "0123456789"
 
-/* A unit suffix of a number, such as "s" or "K", and its multiplier. */
+/* A unit suffix of a number, such as "K", and its multiplier. */
 struct unit {
     const char *name;
     int64_t factor;
@@ -41,11 +42,8 @@ static bool parse_quantity(const char *text, const struct unit *unit, int count,
 
 bool value_parse_duration(const char *text, int64_t *ms, const char **expected)
 {
-    static const struct unit units[] = {
-        {"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}, {"d", 86400000}};
-
-    *expected = "a number with ms, s, m, h or d, like 600ms, 10s or 7d";
-    return parse_quantity(text, units, 5, ms) && *ms > 0 && *ms <= INT64_C(3650) * 86400000;
+    *expected = SPELLING_DURATION ", above 0";
+    return spelling_parse_duration(text, ms) && *ms > 0 && *ms <= INT64_C(3650) * 86400000;
 }
 
 bool value_parse_size(const char *text, int64_t *bytes, const char **expected)

@@ -2,6 +2,8 @@
  * probes, actions, checks or steps. */
 #include "engine/policy/host.h"
 
+#include "base/spelling.h"
+
 #include <lauxlib.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -94,18 +96,49 @@ void table_check_keys(lua_State *L, int index, const char *what, const char *con
     }
 }
 
+int table_convert_duration(lua_State *L, int index)
+{
+    int64_t ms;
+
+    index = lua_absindex(L, index);
+    if (lua_type(L, index) == LUA_TSTRING && spelling_parse_duration(lua_tostring(L, index), &ms)) {
+        if (ms % 1000 == 0) {
+            lua_pushinteger(L, ms / 1000);
+        } else {
+            lua_pushnumber(L, (lua_Number)ms / 1000);
+        }
+        lua_replace(L, index);
+    }
+    return lua_type(L, index);
+}
+
+/* Pushes a field as seconds or nil, and returns its type. [-0, +1] MAY_THROW */
+static int push_seconds(lua_State *L, int index, const char *key)
+{
+    int type;
+
+    lua_getfield(L, index, key);
+    type = table_convert_duration(L, -1);
+    if (type == LUA_TSTRING) {
+        table_raise_error(
+            L, index, "%s must be " SPELLING_LUA_DURATION ", not \"%.40s\"", key,
+            lua_tostring(L, -1));
+    } else if (type != LUA_TNUMBER && type != LUA_TNIL) {
+        table_raise_error(
+            L, index, "%s must be " SPELLING_LUA_DURATION ", not a %s", key, lua_typename(L, type));
+    }
+    return type;
+}
+
 int64_t table_get_duration_ms(
     lua_State *L, int index, const char *key, double otherwise, double min)
 {
     double seconds = otherwise;
     int64_t ms;
-    int type = lua_getfield(L, index, key);
+    int type = push_seconds(L, index, key);
 
     if (type == LUA_TNUMBER) {
         seconds = lua_tonumber(L, -1);
-    } else if (type != LUA_TNIL) {
-        table_raise_error(
-            L, index, "%s must be a number of seconds, not a %s", key, lua_typename(L, type));
     }
     if (!(seconds >= min && seconds <= 86400.0 * 366)) {
         table_raise_error(
@@ -215,6 +248,18 @@ static void record_effect(lua_State *L, const struct policy *policy, int action)
     lua_pop(L, 1);
 }
 
+/* Converts the durations with which the library calculates to seconds. [-0, +0] MAY_THROW */
+static void convert_durations(lua_State *L, int index)
+{
+    static const char *const keys[] = {
+        "every", "timeout", "response_timeout", "max_skew", "deadline"};
+
+    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+        push_seconds(L, index, keys[i]);
+        lua_setfield(L, index, keys[i]);
+    }
+}
+
 /* Implements core.make(what, kind, table): returns a copy of the table with the same source line,
  * tagged as a probe of that kind, an action, a check or a step. */
 static int core_make(lua_State *L)
@@ -238,6 +283,7 @@ static int core_make(lua_State *L)
     if (strcmp(what, "policy") == 0) {
         return 1;
     }
+    convert_durations(L, 4);
     if (strcmp(what, "probe") == 0) {
         lua_pushvalue(L, 2);
         lua_setfield(L, 4, "kind");

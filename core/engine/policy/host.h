@@ -574,6 +574,9 @@ void table_check_keys(lua_State *L, int index, const char *what, const char *con
 /* Read a field of the table at `index`, with `otherwise` as the default. [-0, +0] MAY_THROW */
 int64_t table_get_duration_ms(
     lua_State *L, int index, const char *key, double otherwise, double min);
+/* Replaces a text like "10m" at `index` by its seconds. Returns the type that the value has then.
+ * [-0, +0] */
+int table_convert_duration(lua_State *L, int index);
 int table_get_int(lua_State *L, int index, const char *key, int otherwise, int min, int max);
 bool table_get_bool(lua_State *L, int index, const char *key, bool otherwise);
 /* Returns true if field `key` of the table at `index` is a function, false if it is nil. Any other

@@ -1,5 +1,7 @@
 #include "engine/policy/host.h"
 
+#include "base/spelling.h"
+
 #include <lauxlib.h>
 #include <stdio.h>
 #include <string.h>
@@ -104,14 +106,17 @@ static int get_choice_field(
 static int64_t get_duration_field(lua_State *L, int index, const char *key, double otherwise)
 {
     double seconds = otherwise;
-    int type = lua_getfield(L, index, key);
+    int type;
 
+    lua_getfield(L, index, key);
+    type = table_convert_duration(L, -1);
     if (type == LUA_TNUMBER) {
         seconds = lua_tonumber(L, -1);
     }
     if ((type != LUA_TNIL && type != LUA_TNUMBER) || !(seconds >= 0 && seconds <= 86400 * 7)) {
         host_raise_error(
-            L, "%s must be a number of seconds from 0 to a week, not %s", key, describe_value(L));
+            L, "%s must be " SPELLING_LUA_DURATION ", up to a week, not %s", key,
+            describe_value(L));
     }
     lua_pop(L, 1);
     /* Return at least 1 ms: a loop of zero-length sleeps would never let time advance. */

@@ -167,7 +167,7 @@ static enum baton_err call_function(
 static void read_reevaluation_time(struct policy *policy, struct policy_verdict *verdict)
 {
     lua_State *co = policy->verdict_co;
-    lua_Number seconds = lua_type(co, 3) == LUA_TNUMBER ? lua_tonumber(co, 3) : -1;
+    lua_Number seconds = table_convert_duration(co, 3) == LUA_TNUMBER ? lua_tonumber(co, 3) : -1;
 
     if (seconds >= 0 && seconds < 1e9) {
         int64_t ms = (int64_t)(seconds * 1000);

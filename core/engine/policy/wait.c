@@ -164,8 +164,10 @@ static int core_deadline(lua_State *L)
 {
     struct policy *policy = host_get_policy(L);
     struct policy_task *task = require_yieldable_task(L, "deadline"), *child;
-    lua_Number seconds = lua_tonumber(L, 1);
+    lua_Number seconds;
 
+    table_convert_duration(L, 1);
+    seconds = lua_tonumber(L, 1);
     if (!(seconds > 0 && seconds <= 86400 * 7)) {
         host_raise_error(L, "deadline() must be given a number of seconds above 0 and a function");
     }

@@ -100,7 +100,28 @@ local function convert_to_ms(value)
     return math.floor(value * 1000.0 + 0.5)
 end
 
+-- Converts a text like "10m" or "-1h" to seconds. Returns any other type as it is.
+local function convert_duration(value, fn)
+    if type(value) ~= "string" then
+        return value
+    end
+    local sign, text = match(value, "^(%-?)(.*)")
+    local seconds = host.parse_duration(text)
+    if not seconds then
+        fail('%s takes a number of seconds or a duration like "90s" or "10m", not "%s"', fn, value)
+    end
+    return sign == "-" and -seconds or seconds
+end
+
+local function check_boolean(value, name)
+    if value ~= nil and type(value) ~= "boolean" then
+        fail("%s must be true or false, not a %s", name, get_type_name(value))
+    end
+    return value
+end
+
 local function parse_time(value, fn)
+    value = convert_duration(value, fn)
     if type(value) ~= "number" then
         fail("%s takes a time in seconds, not a %s", fn, get_type_name(value))
     elseif value ~= value or value < 0 then
@@ -157,6 +178,9 @@ local function parse_host_name(value, fn, others)
 end
 
 local function set_fault_magnitude(fault, row, value)
+    if row.in_ms then
+        value = convert_duration(value, row.name)
+    end
     check_number(value, row.name, row.least, row.most)
     if row.in_ms then fault.ms = convert_to_ms(value) else fault.value = value end
     return fault
@@ -169,7 +193,8 @@ local function parse_network_link(row, one, other, given)
     elseif math.min(a, b) == CONTROLLER and host.is_local[math.max(a, b) - FIRST_NODE + 1] then
         fail("%s: the controller runs on that node, no link is between them", row.name)
     end
-    return { place = a, other = b, one_way = check_options(given, row.name, { "one_way" }).one_way }
+    given = check_options(given, row.name, { "one_way" })
+    return { place = a, other = b, one_way = check_boolean(given.one_way, "one_way") }
 end
 
 local function parse_command_fault(row, effect, given)
@@ -348,7 +373,7 @@ local function define_operator_command(fn, name, of_node, keys)
         local about, given = check_args(fn, of_node and 1 or 0, of_node and 2 or 1, ...)
         if of_node then about = parse_node(about, fn) else about, given = nil, about end
         given = check_options(given, fn, keys or { "reason" })
-        local made = { command = find_index(host.commands, name), force = given.force,
+        local made = { command = find_index(host.commands, name), force = check_boolean(given.force, "force"),
             node = parse_optional(parse_node, given.to, "to") or about,
             ends_ms = parse_optional(parse_time, given.ends, "ends") or -1 }
         made.reason = parse_optional(check_string, given.reason, "reason", "the value", host.text_size)
@@ -517,6 +542,7 @@ function api.step(...)
     local name, given = check_args("step", 1, 2, ...)
     check_string(name, "step", "its name", host.name_size)
     given = check_options(given, "step", { "on", "nth", "ends", "after" })
+    check_boolean(given.ends, "ends")
     return new_scenario_item("step", { step = name, step_node = parse_optional(parse_node, given.on, "step: on"),
         nth = parse_optional(check_integer, given.nth, "step: nth", 1) or 1,
         when = given.ends and STEP_ENDS or STEP_BEGINS, at_ms = parse_optional(parse_time, given.after, "after") or 0 })

@@ -7,6 +7,8 @@
 #include "engine/policy/lint/hint.h"
 #include "sim/scenario/scenario.h"
 
+#include "base/spelling.h"
+
 #include <assert.h>
 #include <lauxlib.h>
 #include <lua.h>
@@ -96,6 +98,19 @@ static int language_line(lua_State *L)
     return 1;
 }
 
+/* Implements host.parse_duration(text): returns the seconds, or nil. [-0, +1] MAY_THROW */
+static int language_parse_duration(lua_State *L)
+{
+    int64_t ms;
+
+    if (spelling_parse_duration(luaL_checkstring(L, 1), &ms)) {
+        lua_pushnumber(L, (lua_Number)ms / 1000);
+    } else {
+        lua_pushnil(L);
+    }
+    return 1;
+}
+
 static int call_upvalue(lua_State *L)
 {
     lua_pushvalue(L, lua_upvalueindex(1));
@@ -153,6 +168,7 @@ static void push_definitions(lua_State *L, const struct site *site)
     lua_newtable(L);
     STORE(lua_pushstring, "file", CHUNK_NAME);
     STORE(lua_pushcfunction, "line", language_line);
+    STORE(lua_pushcfunction, "parse_duration", language_parse_duration);
     STORE(lua_pushcfunction, "wrap", language_wrap);
     STORE(lua_pushboolean, "shared", site->shared);
     STORE(lua_pushinteger, "name_size", GROUP_NAME_MAX);

@@ -336,9 +336,9 @@ static const struct {
     {GROUP(POLICY "<node name='x' address='10.9.0.3' priority='3'><local user='a'/></node>\n"), 4,
      "unknown attribute \"user\" of <local>; it may have: nothing"},
     /* Bad values. */
-    {TOP("<state keep='7 days'/>\n"), 2, "keep=\"7 days\" must be a number with ms, s, m, h or d"},
+    {TOP("<state keep='7 days'/>\n"), 2, "keep=\"7 days\" must be a duration, like 90, 90s, 10m"},
     {TOP("<state keep='0s'/>\n"), 2, "keep=\"0s\""},
-    {TOP("<state keep='99999999999999999999d'/>\n"), 2, "must be a number with"},
+    {TOP("<state keep='99999999999999999999d'/>\n"), 2, "must be a duration"},
     {TOP("<state directory=''/>\n"), 2, "<state>: directory: the attribute is empty"},
     {TOP("<hooks user='no one'/>\n"), 2, "must be a user name"},
     {TOP("<hooks user='nosuchuser-7'/>\n"), 0, "no user \"nosuchuser-7\""},

@@ -39,7 +39,7 @@ struct args {
     const char *junit, *html, *out, *script, *nlb, *role, *expires;
     const char *node, *kind, *search, *probe, *at;
     int64_t limit; /* --limit; 0 if the option was not given */
-    int64_t seed, faults, depth, seeds, jobs, time_s;
+    int64_t seed, faults, depth, seeds, jobs, time_ms;
     const char *servers, *user, *host_keys, *password_file, *unit, *port, *address, *share, *fence;
     const char *shape, *device, *directory, *notify, *mail_server;
     const char *share_user, *share_password_file;

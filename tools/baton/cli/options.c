@@ -1,5 +1,7 @@
 #include "options.h"
 
+#include "base/spelling.h"
+
 #include <errno.h>
 #include <getopt.h>
 #include <inttypes.h>
@@ -11,8 +13,9 @@
 #define TEXT(member, word) {OPTION_TEXT, word, offsetof(struct args, member), 0, 0}
 #define NUMBER(member, word, min, max)                                                             \
     {OPTION_NUMBER, word, offsetof(struct args, member), min, max}
-#define WEEK_S    (7 * 24 * 3600)
-#define FIRST_ROW 256 /* lowest getopt_long code of a long option; above all characters */
+#define DURATION(member) {OPTION_DURATION, "DURATION", offsetof(struct args, member), 0, 0}
+#define WEEK_MS          (INT64_C(7) * 86400000)
+#define FIRST_ROW        256 /* lowest getopt_long code of a long option; above all characters */
 
 const struct option_row option_rows[] = {
     {"status", "watch", FLAG(watch),
@@ -81,8 +84,7 @@ const struct option_row option_rows[] = {
      "group to check (default: the one using the policy)"},
     {"policy check", "faults", NUMBER(faults, "N", 1, 4),
      "also search like baton explore, with up to N faults"},
-    {"policy check", "time", NUMBER(time_s, "SECONDS", 1, WEEK_S),
-     "time limit of that search (default: 60)"},
+    {"policy check", "time", DURATION(time_ms), "time limit of that search (default: 60)"},
     {"policy check", "out", TEXT(out, "FILE"), "write the failing scenario, if any, to FILE"},
     {"policy check", "strict", FLAG(strict), "exit with 1 if there are warnings"},
     {"simulate,explore,hooks test", "group", TEXT(group, "GROUP"),
@@ -100,8 +102,7 @@ const struct option_row option_rows[] = {
     {"explore", "seeds", NUMBER(seeds, "N", 0, INT64_MAX), "add N runs with random faults"},
     {"explore", "seed", NUMBER(seed, "N", 0, INT64_MAX), "first random seed (default: 1)"},
     {"explore", "jobs", NUMBER(jobs, "N", 1, 256), "run N processes (default: one per core)"},
-    {"explore", "time", NUMBER(time_s, "SECONDS", 1, WEEK_S),
-     "time limit of the search for failing scenarios"},
+    {"explore", "time", DURATION(time_ms), "time limit of the search for failing scenarios"},
     {"explore", "out", TEXT(out, "FILE"), "file for the failing scenario (default: failure.lua)"},
     {"explore", "verbose", FLAG(verbose), "print statistics after the result"},
     {"policy check,simulate,explore", "lua", TEXT(lua, "DIRECTORY"), "search path of Lua modules"},
@@ -227,6 +228,17 @@ static bool parse_numeric_option(
     return false;
 }
 
+static bool parse_duration_option(
+    const struct option_row *row, int64_t *ms, char *why, size_t why_size)
+{
+    if (spelling_parse_duration(optarg, ms) && *ms > 0 && *ms <= WEEK_MS) {
+        return true;
+    }
+    snprintf(
+        why, why_size, "--%s takes " SPELLING_DURATION ", above 0 and up to a week", row->name);
+    return false;
+}
+
 static bool parse_set_option(struct args *args, char *why, size_t why_size)
 {
     char *equals = strchr(optarg, '=');
@@ -261,6 +273,8 @@ static bool parse_option(
         break;
     case OPTION_NUMBER:
         return parse_numeric_option(row, member, why, why_size);
+    case OPTION_DURATION:
+        return parse_duration_option(row, member, why, why_size);
     case OPTION_SETTING:
         return parse_set_option(args, why, why_size);
     }

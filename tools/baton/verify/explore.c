@@ -192,7 +192,7 @@ int command_explore(const struct args *args)
         .seeds = args->seeds,
         .first_seed = (uint64_t)args->seed,
         .jobs = (int)args->jobs,
-        .time_ms = args->time_s * 1000,
+        .time_ms = args->time_ms,
         .lasting = true,
         .stop = &stop,
     };

@@ -340,8 +340,8 @@ static int check_policy(const struct args *args, struct simulation *simulation)
     };
     struct policy_trial_setup setup = {
         .simulation = simulation,
-        .faults = args->faults > 0 ? (int)args->faults : args->time_s > 0,
-        .time_ms = args->time_s * 1000,
+        .faults = args->faults > 0 ? (int)args->faults : args->time_ms > 0,
+        .time_ms = args->time_ms,
         .found = on_warning,
         .progress = checking.progress ? on_progress : NULL,
         .arg = &checking,

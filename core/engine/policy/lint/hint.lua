@@ -90,7 +90,7 @@ local SYNTAX_MESSAGES = {
     "^unfinished long.*line (%d+)", "the closing ]] for line %1 is missing; add it",
     "^invalid escape", "a backslash in a string begins an escape; write \\\\ for one backslash",
     "^malformed number near '%d+%.%d+%.", "an address needs quotes; write it as \"10.0.0.1\"",
-    "^malformed number near (.*)", "%1 is not a number; write seconds without a unit, and text in quotes",
+    "^malformed number near (.*)", '%1 is not a number; write a duration or a text in quotes, like "90s"',
     "^'[td][%a]+' expected near '='", "= assigns a value; to compare, write ==",
     "^'([td][%a]+)' expected", "%1 is missing; write if … then, or for … do",
 }

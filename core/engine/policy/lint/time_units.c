@@ -2,6 +2,8 @@
  * recorded while the policy loads or runs, and reported by lint. */
 #include "engine/policy/lint/lint_internal.h"
 
+#include "base/spelling.h"
+
 #include <ctype.h>
 #include <lauxlib.h>
 #include <stdio.h>
@@ -66,6 +68,35 @@ int time_units_note_seconds(lua_State *L)
 }
 
 /* ---- Finding the source line of a duration ------------------------------------------------ */
+
+static bool states_unit(const char *text, int64_t ms)
+{
+    int64_t stated_ms;
+
+    return spelling_parse_duration(text, &stated_ms) && stated_ms == ms &&
+           text[strspn(text, "0123456789.")] != '\0';
+}
+
+/* Returns true if a setting or a string of the policy has this duration with a unit, like "25m". */
+static bool is_written_with_unit(const struct site *site, const char *source, int64_t ms)
+{
+    for (int i = 0; i < site->n_params; i++) {
+        if (site->param[i].value != NULL && states_unit(site->param[i].value, ms)) {
+            return true;
+        }
+    }
+    while (source != NULL && *source != '\0') {
+        size_t len = strcspn(source, "\"'");
+        char text[32];
+
+        snprintf(text, sizeof text, "%.*s", (int)len, source);
+        if (states_unit(text, ms)) {
+            return true;
+        }
+        source += len + (source[len] != '\0');
+    }
+    return false;
+}
 
 static bool is_part_of_word(char letter)
 {
@@ -151,7 +182,7 @@ void time_units_warn(struct lint *lint, const char *source)
             is_new = time[j].place.file != time[i].place.file ||
                      time[j].place.line != time[i].place.line || time[j].ms != time[i].ms;
         }
-        if (is_new) {
+        if (is_new && !is_written_with_unit(policy->site, source, time[i].ms)) {
             lint_warn(
                 lint, time[i].place,
                 "%s: %lld looks like milliseconds, but times are in seconds, so this is about %lld "

@@ -88,7 +88,7 @@ static const struct mistake {
     {"port = 8080", "port: 8080", 20, "key = value"},
     {"{ \"queue-length\" }", "[ \"queue-length\" ]", 22, "{ … }"},
     {".. node.name", ".. $node", 28, "without $"},
-    {"unhealthy_for(6)", "unhealthy_for(6s)", 38, "without a unit"},
+    {"unhealthy_for(6)", "unhealthy_for(6s)", 38, "in quotes"},
     {"return node.queue.ok", "node.queue.ok", 30, "return is missing"},
     {"count > 40", "count -gt 40", 10, "write >"},
     /* Names */

@@ -315,7 +315,7 @@ static const struct mistake {
      "a.lua:2: at(…): its argument 2 must be a fault or a command, not a string"},
     {SCENARIO_TEXT("at(5)\n"), "a.lua:2: at(…) needs a time or a step, and at least one action"},
     {SCENARIO_TEXT("at('noon', crash 'server01')\n"),
-     "a.lua:2: at takes a time in seconds, not a string"},
+     "a.lua:2: at takes a number of seconds or a duration like \"90s\" or \"10m\", not \"noon\""},
     {SCENARIO_TEXT("crash 'server01'\n"),
      "a.lua:2: this action has no time: put it into at(TIME, …)"},
     {SCENARIO_TEXT("step 'start postfix'\n"),

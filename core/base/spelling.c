@@ -1,0 +1,87 @@
+#include "base/spelling.h"
+
+#include <string.h>
+
+#define DURATION_MAX_MS (1e6 * 86400000)
+
+static bool is_digit(char letter)
+{
+    return letter >= '0' && letter <= '9';
+}
+
+/* Reads a decimal number, and advances `text`. strtod would depend on the locale. */
+static double read_number(const char **text)
+{
+    const char *at = *text;
+    double number = 0, weight = 1;
+
+    for (; is_digit(*at); at++) {
+        number = number * 10 + (*at - '0');
+    }
+    if (at[0] == '.' && is_digit(at[1])) {
+        for (at++; is_digit(*at); at++) {
+            weight /= 10;
+            number += weight * (*at - '0');
+        }
+    }
+    *text = at;
+    return number;
+}
+
+/* Reads a unit, and advances `text`. Returns its milliseconds, or 0 if there is no unit. */
+static int read_unit(const char **text)
+{
+    static const struct {
+        const char *name;
+        int ms;
+    } units[] = {{"ms", 1},    {"s", 1000},    {"min", 60000},
+                 {"m", 60000}, {"h", 3600000}, {"d", 86400000}};
+
+    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
+        size_t len = strlen(units[i].name);
+
+        if (strncmp(*text, units[i].name, len) == 0) {
+            *text += len;
+            return units[i].ms;
+        }
+    }
+    return 0;
+}
+
+bool spelling_parse_duration(const char *text, int64_t *ms)
+{
+    const char *at = text;
+    double sum_ms = 0;
+
+    while (is_digit(*at)) {
+        bool is_first = at == text;
+        double number = read_number(&at);
+        bool is_bare = is_first && *at == '\0';
+        int unit_ms = is_bare ? 1000 : read_unit(&at);
+
+        if (unit_ms == 0) {
+            return false;
+        }
+        sum_ms += number * unit_ms;
+    }
+    if (at == text || *at != '\0' || sum_ms > DURATION_MAX_MS) {
+        return false;
+    }
+    *ms = (int64_t)(sum_ms + 0.5);
+    return true;
+}
+
+static bool is_word(const char *text, const char *word)
+{
+    return text != NULL && strcmp(text, word) == 0;
+}
+
+bool spelling_is_true(const char *text)
+{
+    return is_word(text, "true") || is_word(text, "yes");
+}
+
+bool spelling_is_false(const char *text)
+{
+    return is_word(text, "false") || is_word(text, "no");
+}

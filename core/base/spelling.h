@@ -1,0 +1,21 @@
+/* Parses durations and booleans, which users write alike in the configuration, in policies, in
+ * scenarios and on the command line. lua/util/duration.lua and hooks/lib/common.sh agree. */
+#ifndef BATON_BASE_SPELLING_H
+#define BATON_BASE_SPELLING_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* What an error message asks for. */
+#define SPELLING_DURATION     "a duration, like 90, 90s, 10m, 2h or 7d"
+#define SPELLING_LUA_DURATION "a number of seconds or a duration like \"90s\" or \"10m\""
+
+/* Parses seconds ("90", "0.5"), or numbers with the units ms, s, m or min, h and d ("10m", "1.5s",
+ * "1h30m"). Returns false for any other text, a sign, or more than a million days. */
+bool spelling_parse_duration(const char *text, int64_t *ms);
+
+/* Return true for "true" or "yes", and for "false" or "no". NULL is neither. */
+bool spelling_is_true(const char *text);
+bool spelling_is_false(const char *text);
+
+#endif
