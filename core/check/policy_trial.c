@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "base/text_json.h"
+#include "check/baseline.h"
 #include "check/dry_run/dry_run.h"
 #include "check/readiness_facts.h"
 
@@ -40,6 +41,38 @@ static void warn_unwell(const struct policy_trial_setup *setup, struct policy_tr
             setup->arg, policy_file(out->policy), policy_definition_line(out->policy), text);
         out->warnings++;
     }
+}
+
+/* Warns of each common failure that leaves the service down, but not with the default policy. */
+static void warn_still_down(const struct policy_trial_setup *setup, struct policy_trial *out)
+{
+    char text[BATON_ERROR_TEXT_MAX];
+    json_t *baseline = NULL;
+    const json_t *row;
+    size_t i;
+
+    json_array_foreach(out->failures, i, row)
+    {
+        if (!json_is_null(json_object_get(row, "serves"))) {
+            continue;
+        }
+        if (baseline == NULL) {
+            baseline =
+                baseline_play_failures(setup->simulation, &policy_definition(out->policy)->rules);
+        }
+        if (json_is_string(json_object_get(json_array_get(baseline, i), "serves"))) {
+            snprintf(
+                text, sizeof text,
+                "if the %s, the service stays down (%s), but the default policy brings it back; "
+                "check the transitions, repairs and settings",
+                json_text_at(row, "failure"), json_text_at(row, "brief"));
+            setup->found(
+                setup->arg, policy_file(out->policy), policy_definition_line(out->policy), text);
+            out->warnings++;
+            out->stays_down = true;
+        }
+    }
+    json_decref(baseline);
 }
 
 static void check_failures(struct policy_trial *out)
@@ -200,6 +233,9 @@ enum baton_err policy_trial_run(
         return error->code;
     }
     warn_unwell(setup, out);
+    if (!out->is_unwell) {
+        warn_still_down(setup, out);
+    }
     if (setup->faults > 0) {
         err = explore(&exploration, &out->result, error);
         out->explored =

@@ -26,7 +26,8 @@ struct policy_trial {
     struct policy *policy; /* for inspection only (see lint.h); NULL if loading failed */
     int warnings;          /* number of lint, missing-hook and skipped-simulation warnings */
     int faults;
-    bool is_unwell; /* the simulated group is not well even without a fault */
+    bool is_unwell;  /* the simulated group is not well even without a fault */
+    bool stays_down; /* after a common failure from which the default policy recovers */
     bool explored;
     struct explore_result result; /* has a failure of any part; the rest only if `explored` */
 };

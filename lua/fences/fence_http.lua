@@ -24,7 +24,8 @@ local function read_settings(element, node)
 end
 
 function fence_http.from_xml(element)
-    local options = fence_levels.read_attributes(element, { secret = "string", ca_file = "string", timeout = "duration" })
+    local options = fence_levels.read_attributes(element,
+        { secret = "string", ca_file = "string", timeout = "duration" })
     local timeout, of, targets = options.timeout or 30, {}, {}
     for _, node in ipairs(group.nodes) do
         of[node] = read_settings(element, node)

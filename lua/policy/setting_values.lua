@@ -95,13 +95,17 @@ local function get_default(rule)
     return rule
 end
 
--- A policy that only changes the default of a duration keeps the rest of its rule.
+-- A policy that only changes the default of a setting keeps the rest of its rule.
 local function inherit_rule(name, rule)
     local old = setting_values.rules[name]
-    if type(rule) == "table" or type(old) ~= "table" or old.kind ~= "duration" then
+    if type(rule) == "table" or type(old) ~= "table" or old.paths then
         return rule
     end
-    return tables.merge(tables.merge({}, old), { default = validate_value(name, old, rule) })
+    local is_valid, result = pcall(validate_value, name, old, rule)
+    if not is_valid then
+        error("settings.declare: " .. tostring(result):gsub("^set name=", ""), 0)
+    end
+    return tables.merge(tables.merge({}, old), { default = result })
 end
 
 --- Adds settings, and reads their values. Raises an error for an invalid value.
@@ -116,7 +120,8 @@ function setting_values.declare(rules, depth)
             if param[name] ~= nil then
                 value = validate_value(name, rule, param[name])
                 if type(value) == "boolean" or type(value) == "number" then
-                    param[name] = value -- Who reads `param` must not take "no" for true.
+                    -- The library reads `param` too, and must not take "no" for true.
+                    param[name] = value -- luacheck: ignore 122
                 end
             end
             if declared_at[name] and value ~= setting_values.values[name] then

@@ -59,6 +59,7 @@ end
 ---@param unit "m"|"h"|"d"
 ---@param default number
 ---@return table rule
+---@package
 function settings.duration_in(unit, default)
     return { kind = "duration", unit = unit, default = default, least = 0 }
 end

@@ -163,7 +163,7 @@ end
 ---@field agent string  "Filesystem", or with its provider: "heartbeat:Filesystem", "ocf:heartbeat:Filesystem"
 ---@field parameters? table<string, string|number|boolean>
 ---@field parameter_file? string  a file on the nodes with more parameters, such as passwords; one NAME=VALUE per line
----@field interval? Duration  seconds between two runs of the monitor action; by default 30 for a resource with a port or
+---@field interval? Duration  time between two runs of the monitor action; by default 30 for a resource with a port or
 ---   a probe, and otherwise the interval in the agent's meta-data
 
 --- Returns a resource that an OCF agent starts, stops and monitors. Raises an error for an agent that is known to need

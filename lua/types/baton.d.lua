@@ -429,7 +429,7 @@ function action(spec) end
 ---@return Action
 function hook(event) end
 
--- ---- Preflight checks and set-up steps -------------------------------------------------------
+-- ---- Preflight checks ------------------------------------------------------------------------
 
 ---@class Check
 
@@ -451,10 +451,15 @@ function hook(event) end
 ---@return Check
 function check(spec) end
 
+-- ---- Set-up steps ----------------------------------------------------------------------------
+
+-- What is marked @package serves the library and its migrations. It is not in the manual.
+
 ---@class Step
 
 --- One step of `baton init`, `baton migrate` or `baton migrate --clean`. A step must be idempotent: it is skipped if
 --- `status` returns true. `plan` lists the exact changes without making them.
+---@package
 ---@class StepSpec
 ---@field name string
 ---@field title? string     the text shown for the step (default: the name)
@@ -479,6 +484,7 @@ function check(spec) end
 --- Creates a step, for the policy keys `init`, `migrate` and `clean`.
 ---@param spec StepSpec
 ---@return Step
+---@package
 function step(spec) end
 
 -- ---- Files and encodings ---------------------------------------------------------------------
@@ -489,6 +495,7 @@ function step(spec) end
 migrating = false
 
 --- The statistics of a finished Rewriter.
+---@package
 ---@class Rewritten
 ---@field replaced integer   the number of path prefixes replaced
 ---@field bytes_in integer
@@ -497,10 +504,12 @@ migrating = false
 ---@field sha256_out string
 ---@field drives string[]    if requested: the first 100 absolute paths ("D:\\Mail", "/srv/mail") that no rule matched
 
+---@package
 ---@class Rewriter
 ---@field feed fun(self: Rewriter, bytes: string): string?, string?  returns the next output, or nil and an error
 ---@field finish fun(self: Rewriter): string?, Rewritten|string  returns the last output and statistics, or nil and why
 
+---@package
 ---@class RewriterSpec
 ---@field rules { from: string, to: string }[]
 ---@field format? "auto"|"xml"|"json"  the file format (default: "auto")
@@ -511,8 +520,10 @@ migrating = false
 --- that match no rule; a rule from a path to itself allows that path.
 ---@param spec RewriterSpec
 ---@return Rewriter
+---@package
 function rewriter(spec) end
 
+---@package
 ---@class FailoverSettings
 ---@field SharedSystemFilesPath? string
 ---@field FailoverIPAddress? string
@@ -521,6 +532,7 @@ function rewriter(spec) end
 --- Parses the three settings of SmarterMail's failoverConfig.xml. They are found by local name at any depth.
 ---@param text string
 ---@return FailoverSettings?, string?  nil and an error if the text is invalid, or has a setting twice
+---@package
 function failover_settings(text) end
 
 --- Returns the text of a failoverConfig.xml with these settings changed. All other bytes are preserved. A missing
@@ -528,22 +540,26 @@ function failover_settings(text) end
 ---@param text string  "" creates a new file
 ---@param settings FailoverSettings
 ---@return string?, string?  nil and an error on failure
+---@package
 function failover_config(text, settings) end
 
 --- Encodes bytes as base64 with padding (RFC 4648, section 4).
 ---@param bytes string
 ---@return string
+---@package
 function to_base64(bytes) end
 
 --- Returns the text of a file in the library's directory "scripts". Its header comment and final newline are removed.
 --- Available only while the policy is loaded. Raises an error if the file does not exist.
 ---@param name string  such as "dovecot/status.sh", "iis/status.ps1" or "watcher/timer.pl"
 ---@return string
+---@package
 function script_file(name) end
 
 --- Decodes base64.
 ---@param text string
 ---@return string?, string?  the bytes, or nil and an error if the text is not base64
+---@package
 function from_base64(text) end
 
 -- ---- Calls that wait ---------------------------------------------------------------------
@@ -584,7 +600,7 @@ function from_base64(text) end
 ---@field fresh? boolean      log in again even if a connection is open (default: false)
 ---@field per_server? boolean  in a probe or check: the command asks about the server, so it runs once for all groups
 ---   that send it at the same time (default: false)
----@field max_age? integer    with `per_server`: seconds for which another group's successful result will do (default: 0)
+---@field max_age? Duration    with `per_server`: seconds for which another group's successful result will do (default: 0)
 ---@field urgent? boolean     the command gets a session on the node before probes do, like a step (default: false)
 ---@field share? boolean      on Windows: log in to the group's share first (default: false); `powershell.run` sets this
 ---@field housekeeping? boolean  the command changes no resource, so scenarios do not count it (default: false)

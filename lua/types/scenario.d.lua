@@ -2,6 +2,8 @@
 -- The functions of the scenario language, as annotations for LuaLS; see baton-scenario(7). This file is never
 -- executed. Times are seconds since the scenario's start. Without `service`, a fault affects all services of a node.
 
+-- A function marked @package serves the tests of the engine, or saved dry runs. It is not in the manual.
+
 -- ---- Structure of a scenario --------------------------------------------------------------------
 
 --- Defines a scenario from a list of settings, actions and expectations. The list may contain lists.
@@ -62,12 +64,14 @@ assume = {}
 ---@param node string
 ---@param seconds Duration
 ---@return ScenarioAction
+---@package
 function assume.state_for(node, seconds) end
 
 --- Assumes that a node's health has not changed for `seconds`.
 ---@param node string
 ---@param seconds Duration
 ---@return ScenarioAction
+---@package
 function assume.health_for(node, seconds) end
 
 --- Assumes that a remediation, such as "restart in place", was tried `seconds` ago.
@@ -75,21 +79,25 @@ function assume.health_for(node, seconds) end
 ---@param remediation string
 ---@param seconds Duration
 ---@return ScenarioAction
+---@package
 function assume.attempt(node, remediation, seconds) end
 
 --- Assumes a failover `seconds` ago. List the oldest first.
 ---@param seconds Duration
 ---@return ScenarioAction
+---@package
 function assume.failover(seconds) end
 
 --- Assumes that an operator has forced the service onto this unhealthy node.
 ---@param node string
 ---@return ScenarioAction
+---@package
 function assume.forced(node) end
 
 --- Assumes that the last start or repair on this node did not cure the service.
 ---@param node string
 ---@return ScenarioAction
+---@package
 function assume.unrepaired(node) end
 
 -- ---- Your own probes ----------------------------------------------------------------------------
@@ -150,11 +158,13 @@ function refuse_login(node) end
 --- Makes a firewall reject connections to a node's ssh or WinRM port, until `recover`.
 ---@param node string
 ---@return ScenarioAction
+---@package
 function block_login(node) end
 
 --- Restarts the daemon with another machine under a node's name, until `recover`.
 ---@param node string  the old machine keeps running unseen
 ---@return ScenarioAction
+---@package
 function replace(node) end
 
 --- Boots a node or resumes a hung node or controller, and ends the faults of the node's disk and login.
@@ -213,11 +223,13 @@ function refuse_start(node, service) end
 --- Makes a node keep its writes to the share in its cache. They stay there until a sync, or until the node is off.
 ---@param node string
 ---@return ScenarioAction
+---@package
 function delay_writes(node) end
 
 --- Makes a node's self-fencing watcher hang. Its watchdog then resets the node (Windows has none).
 ---@param node string
 ---@return ScenarioAction
+---@package
 function hang_watcher(node) end
 
 --- Shuts a node down cleanly. It stops its resources, and is off 1 s after Baton has seen that, or after 10 s.
@@ -235,18 +247,21 @@ function crash_loop(node, service) end
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
+---@package
 function fail_unit(node, service) end
 
 --- Starts or restarts a service outside its unit. Only its port shows that it runs.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
+---@package
 function run_outside_unit(node, service) end
 
 --- Stops a service that runs outside its unit.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
+---@package
 function end_outside_unit(node, service) end
 
 --- Restarts a service by hand. Its unit is active after the times of `slow_stop` and `slow_start`, and its port opens
@@ -267,30 +282,35 @@ function upgrade_service(node, seconds, service) end
 --- Lets a package manager hold its lock without touching a service, until `recover`.
 ---@param node string
 ---@return ScenarioAction
+---@package
 function lock_packages(node) end
 
 --- Sends SIGTERM to a service, which exits cleanly without a stop job.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
+---@package
 function terminate_service(node, service) end
 
 --- Kills the daemon of an init script, whose unit stays active.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
+---@package
 function lose_daemon(node, service) end
 
 --- Makes the status command or OCF monitor of a running service hang, until it stops or `recover_service`.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
+---@package
 function hang_status(node, service) end
 
 --- Removes a service's unit or program, until `allow_start_stop`. A running service keeps running.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
+---@package
 function uninstall_service(node, service) end
 
 --- Makes a firewall drop the controller's connections to the services of a node, until `recover`.
@@ -301,6 +321,7 @@ function hide_ports(node) end
 --- Makes another program listen on the ports of the node's stopped services, until `recover`.
 ---@param node string
 ---@return ScenarioAction
+---@package
 function occupy_ports(node) end
 
 --- Leaves no space on the share, until `restore_share`.
@@ -327,18 +348,21 @@ function slow_stop(node, seconds, service) end
 ---@param seconds Duration
 ---@param service? string
 ---@return ScenarioAction
+---@package
 function queue_start(node, seconds, service) end
 
 --- Makes each stop of a service report success, while its processes keep running until they are killed.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
+---@package
 function survive_stop(node, service) end
 
 --- Makes the processes of a service survive both a stop and a kill.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
+---@package
 function survive_kill(node, service) end
 
 --- Lets a service start and stop normally again, without refusal or delay.
@@ -416,6 +440,7 @@ function jump_clock(node, seconds) end
 ---@param node string
 ---@param ppm number  negative for a slow clock
 ---@return ScenarioAction
+---@package
 function drift_clock(node, ppm) end
 
 --- Makes another machine on the network answer for a floating address, or for all of them.
@@ -431,19 +456,23 @@ function release_address(address) end
 --- Makes the network miss the next move of a floating address, until the address is announced again.
 ---@param address? string
 ---@return ScenarioAction
+---@package
 function miss_address(address) end
 
 --- Fills the disk of the journal, so that no record can be written.
 ---@return ScenarioAction
+---@package
 function fill_disk() end
 
 --- Ends `fill_disk`.
 ---@return ScenarioAction
+---@package
 function free_disk() end
 
 --- Delays the next response that is due by `seconds`.
 ---@param seconds Duration
 ---@return ScenarioAction
+---@package
 function postpone(seconds) end
 
 -- ---- Faults: actions, fences, hooks -----------------------------------------------------------------
@@ -470,6 +499,7 @@ function action_slow(effect, seconds, options) end
 ---@param seconds Duration
 ---@param options? EffectOptions
 ---@return ScenarioAction
+---@package
 function action_late(effect, seconds, options) end
 
 --- Delivers requests with an effect again after `seconds`. The daemon's own machine is not affected.
@@ -477,18 +507,21 @@ function action_late(effect, seconds, options) end
 ---@param seconds Duration
 ---@param options? EffectOptions
 ---@return ScenarioAction
+---@package
 function action_twice(effect, seconds, options) end
 
 --- Makes requests with an effect report success but change nothing.
 ---@param effect string
 ---@param options? EffectOptions
 ---@return ScenarioAction
+---@package
 function action_lies(effect, options) end
 
 --- Makes requests with an effect do their work but report failure.
 ---@param effect string
 ---@param options? EffectOptions
 ---@return ScenarioAction
+---@package
 function action_denies(effect, options) end
 
 --- Ends all faults of an effect.
@@ -503,9 +536,10 @@ function fence_fails() end
 
 --- Makes fencing report success, while the node keeps running.
 ---@return ScenarioAction
+---@package
 function fence_lies() end
 
---- Ends `fence_fails` and `fence_lies`.
+--- Makes fencing work again.
 ---@return ScenarioAction
 function fence_works() end
 
@@ -529,10 +563,12 @@ function restore_store() end
 
 --- Makes etcd answer again, without the leases whose ttl passed meanwhile.
 ---@return ScenarioAction
+---@package
 function restore_store_late() end
 
 --- Resets etcd to its state before the last grant, as a restored backup would.
 ---@return ScenarioAction
+---@package
 function roll_back_store() end
 
 -- ---- The daemon, commands and alerts --------------------------------------------------------------------
@@ -566,6 +602,7 @@ function reload(node, options) end
 --- Starts a second group with the same policy on a node, or applies an action to that group only.
 ---@param what string|ScenarioAction
 ---@return ScenarioAction
+---@package
 function second_group(what) end
 
 --- Runs `baton failover`.
@@ -728,4 +765,5 @@ function expect.not_logged(text, when) end
 ---@param number integer
 ---@param when? When
 ---@return ScenarioItem
+---@package
 function expect.row(number, when) end

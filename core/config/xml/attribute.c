@@ -163,12 +163,9 @@ char *attribute_get_trusted_path(
 
 bool attribute_get_flag(const xmlNode *node, const char *name, bool fallback)
 {
-    xmlChar *text = xmlGetProp(node, (const xmlChar *)name);
-    char word[8] = "";
+    char *value = xml_copy_attribute(node, name);
+    bool flag = fallback ? !spelling_is_false(value) : spelling_is_true(value);
 
-    if (text != NULL) {
-        sscanf((const char *)text, "%7s", word); /* The schema allows spaces around the word. */
-    }
-    xmlFree(text);
-    return fallback ? !spelling_is_false(word) : spelling_is_true(word);
+    free(value);
+    return flag;
 }

@@ -343,7 +343,7 @@ static void read_exec_request(lua_State *L, int index, struct world_request *req
     request->u.exec.effect = get_string_field(L, index, "effect", NULL);
     request->u.exec.query = get_string_field(L, index, "query", NULL);
     request->shared = get_boolean_field(L, index, "per_server", false);
-    request->max_age_ms = 1000 * get_integer_field(L, index, "max_age", 0, 0, 86400);
+    request->max_age_ms = get_duration_field(L, index, "max_age", 0) / 1000 * 1000; /* whole s */
     request->u.exec.summary = get_string_field(L, index, "summary", NULL);
     request->u.exec.fresh = get_boolean_field(L, index, "fresh", false);
     request->u.exec.urgent = get_boolean_field(L, index, "urgent", false);

@@ -145,21 +145,21 @@ static enum baton_err load_policy(
 
 enum baton_err check_policy_files(const struct config *config, struct baton_error *error)
 {
-    const char *checked = "";
+    struct loader_cache cache = {0};
+    struct check check = {.config = config, .cache = &cache};
     enum baton_err err = BATON_OK;
 
     for (int i = 0; i < config->n_groups && err == BATON_OK; i++) {
         const struct config_group *group = &config->group[i];
-        bool is_unchecked = strcmp(group->policy_file, checked) != 0;
         struct policy *policy = NULL;
         struct site site;
 
-        if (group->enabled && (is_unchecked || find_local_node(group) != NULL)) {
-            checked = group->policy_file;
-            err = load_policy(&(struct check){.config = config}, group, &site, &policy, error);
+        if (group->enabled) {
+            err = load_policy(&check, group, &site, &policy, error);
             policy_free(policy);
         }
     }
+    loader_clear_cache(&cache);
     return err;
 }
 

@@ -278,6 +278,9 @@ static const char *format_verdict(const struct policy_trial *trial, char *text, 
     if (trial->is_unwell) {
         return "loads, but the simulation proves nothing";
     }
+    if (trial->stays_down) {
+        return "loads, but leaves the service down where the default policy does not";
+    }
     if (trial->warnings == 0) {
         return "good";
     }
