@@ -21,7 +21,9 @@ end
 -- What the C part of the modelled Windows hosts gives its Lua part.
 files["tests/windows/*.lua"] = { std = "lua54", globals = { "arg" }, read_globals = { "lab_unbase64", "lab_sha256", "lab_ticks", "lab_lose", "lab_kill", "lab_counts", "lab_start_task", "lab_set_port" } }
 files["lua/**/*.lua"] = closed(seen_by_policies)
-files["policies/**/*.lua"] = closed(seen_by_policies)
+files["policies/**/*.lua"] = closed { "commands", "default", "dovecot", "health", "iis", "json", "nlb", "postfix",
+    "remediation", "remote", "resource", "settings", "smartermail", "systemd", "windows",
+    (table.unpack or unpack)(seen_by_policies) }
 files["tests/live/**/*.lua"] = closed(seen_by_policies)
 files["tests/unit/**/*.lua"] = closed(seen_by_policies)
 files["tests/policy/bad/*.lua"] = closed(seen_by_policies)

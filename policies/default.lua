@@ -4,10 +4,7 @@
 --- `set.NAME` is a setting, which <set name="…" value="…"/> in the group's <policy> changes; see baton-policy(7).
 --- For other changes, write a policy with only the difference; see examples/ and baton-policy-guide(7).
 
-local health      = require "health"
-local remediation = require "remediation"
-
-local login = require("remote").on_windows() and "winrm" or "ssh"
+local login = remote.on_windows() and "winrm" or "ssh"
 
 return policy {
     extends = false,
@@ -34,7 +31,7 @@ return policy {
     -- Whatever this function says, an active node on a silent server is unhealthy.
     health = health.default,
 
-    -- Tried in this order, before any move.
+    -- Tried in this order, before any move. Each has the name of its function; a repair of yours precedes `restart`.
     remediation = {
         remediation.restore_addresses { within = set.restarts_within },
         remediation.mount_shares(),
@@ -44,10 +41,12 @@ return policy {
 
     -- All automatic moves. `from` and `to` are states of the node that takes over.
     transitions = {
-        -- A silent server whose service still answers another node gets 45 s to return.
-        { from = "Standby",  to = "FailingOver", when = all(active_unhealthy_for(set.fail_after), witness_delay(45)) },
-        { from = "Degraded", to = "FailingOver", when = service_down_for(set.fail_after + 30) }, -- the last resort
-        { from = "Standby",  to = "FailingBack",
-          when = set.failback and preferred_healthy_for(set.failback_after) or all_clear() },
+        failover    = { from = "Standby",  to = "FailingOver", when = active_unhealthy_for(set.fail_after) },
+        last_resort = { from = "Degraded", to = "FailingOver", when = service_down_for(set.fail_after + 30) },
+        failback    = { from = "Standby",  to = "FailingBack",
+                        when = set.failback and preferred_healthy_for(set.failback_after) or all_clear() },
     },
+
+    -- Conditions on every transition. A silent server whose service still answers another node gets 45 s to return.
+    only_if = { witness = witness_delay(45) },
 }

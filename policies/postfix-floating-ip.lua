@@ -13,11 +13,6 @@
 ---
 --- To test the policy, write a fault scenario and run it with `baton simulate`; see baton-policy-guide(7).
 
-local address  = require "address"
-local dovecot  = require "dovecot"
-local postfix  = require "postfix"
-local settings = require "settings"
-
 settings.declare {
     standby          = settings.choice { "hot", "cold" },
     smtp_port        = settings.integer(25, 1, 65535),

@@ -8,11 +8,6 @@
 ---
 --- To test the policy, write a fault scenario and run it with `baton simulate`; see baton-policy-guide(7).
 
-local address     = require "address"
-local settings    = require "settings"
-local smartermail = require "smartermail"
-local systemd     = require "systemd"
-
 smartermail.declare_settings {
     unit  = "smartermail.service",
     order = settings.choice { "address-first", "service-first" }, -- which of the two is started first

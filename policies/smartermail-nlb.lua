@@ -10,13 +10,6 @@
 --- On every server the initial host state of the NLB node must be Stopped, the port rules must be Single Host, and
 --- MailService must not start at boot. baton-policy(7) lists the settings, which <set> in the group's <policy> changes.
 
-local iis         = require "iis"
-local nlb         = require "nlb"
-local remediation = require "remediation"
-local settings    = require "settings"
-local smartermail = require "smartermail"
-local windows     = require "windows"
-
 smartermail.declare_settings {
     interface        = settings.optional "string", -- the NLB interface, if a server is in several clusters
     service          = "MailService",
@@ -67,18 +60,15 @@ return policy(smartermail.with_tools {
         spool     = api.spool,                       -- only warns: the next server would have the same problem
     },
 
-    remediation = {
-        remediation.restore_addresses { within = set.restarts_within }, -- starts a stopped NLB node again
-        remediation.restart { attempts = set.restarts, within = set.restarts_within },
-    },
+    -- The other repairs of default.lua stay: they start a stopped NLB node again, and restart the service.
+    remediation = { mount_shares = false, restart_standbys = false },
 
     transitions = {
         -- $StopPrimary, $StartSecondary
-        -- A silent server whose service still answers another node gets 45 s to return.
-        { from = "Standby",  to = "FailingOver", when = all(active_unhealthy_for(set.fail_after), witness_delay(45)) },
-        { from = "Degraded", to = "FailingOver", when = service_down_for(set.fail_after + 30) }, -- the last resort
+        failover    = { from = "Standby",  to = "FailingOver", when = active_unhealthy_for(set.fail_after) },
+        last_resort = { from = "Degraded", to = "FailingOver", when = service_down_for(set.fail_after + 30) },
         -- $StopSecondary, $StartPrimary
-        { from = "Standby",  to = "FailingBack",
-          when = set.failback and preferred_healthy_for(set.failback_after) or all_clear() },
+        failback    = { from = "Standby",  to = "FailingBack",
+                        when = set.failback and preferred_healthy_for(set.failback_after) or all_clear() },
     },
 })

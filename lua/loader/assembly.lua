@@ -1,6 +1,7 @@
 --- Assembles a policy and the configuration into the table that the policy host reads (core/engine/policy/table.c).
 
 local assembled      = require "assembled"
+local conditions     = require "conditions"
 local default_health = require "default_health"
 local fence_levels   = require "fence_levels"
 local guard_text     = require "guard_text"
@@ -35,11 +36,13 @@ local function add_fences(list, spec)
 end
 
 -- Adds to each transition its text, the runtime's checks, and the default policy's guard for the case of an error.
-local function complete_transitions(list, transitions)
+local function complete_transitions(list, transitions, only_if)
     local checks, delay = move_checks.make(list), list.settings.fail_after
     for _, t in ipairs(transitions) do
-        t.helps, t.condition = checks[t.to], guard_text.format(t.when or "")
-        t.only_waits = t.to == "FailingOver" and guard_text.only_waits(t.when or "")
+        t.when = conditions.apply(t.when, t.only_if, only_if)
+        t.name, t.only_if = nil, nil
+        t.helps, t.condition = checks[t.to], guard_text.format(t.when)
+        t.only_waits = t.to == "FailingOver" and guard_text.only_waits(t.when)
         if t.from == "Standby" then
             t.fallback = guards.all(guards.active_unhealthy_for(delay), guards.witness_delay(WITNESS_DELAY))
         else
@@ -64,11 +67,11 @@ local function reject_share_mount(list)
 end
 
 local function apply_settings(spec, set)
-    spec.alerts = spec.alerts or set.alerts == "command" and { down = "failover", clear = "failback" } or nil
-    spec.settle = spec.settle or set.settle
-    spec.status_every = spec.status_every or set.every
-    spec.status_deadline = spec.status_deadline or set.status_deadline
-    spec.status_fall = spec.status_fall or set.fall
+    spec.obeys_alerts = set.alerts == "command"
+    spec.settle = set.settle
+    spec.status_every = set.every
+    spec.status_deadline = set.status_deadline
+    spec.status_fall = set.fall
     spec.upgrade_wait = set.upgrade_wait
     spec.start_attempts = set.start_attempts
     -- Time out just before the engine's deadline for a status check.
@@ -95,7 +98,7 @@ function assembly.complete(spec, host)
     reject_share_mount(list)
     assembled.default_health = default_health.make(list)
     spec.remediation = repairs.build(list, spec.remediation)
-    complete_transitions(list, spec.transitions)
+    complete_transitions(list, spec.transitions, spec.only_if)
     apply_settings(spec, set)
     for name in pairs(spec.probes) do -- Reuse this table: error messages cite its source line.
         spec.probes[name] = nil

@@ -1,6 +1,7 @@
 --- Runs a policy's file, its bases and its own modules. Each file has its own globals, and sees the library only
 --- through read-only views of the public modules, so that it can't change the runtime.
 
+local guard_syntax   = require "guard_syntax"
 local guard_text     = require "guard_text"
 local guards         = require "guards"
 local policy_merge   = require "policy_merge"
@@ -32,6 +33,9 @@ local function make_view(target, name)
         local replacement = value == nil and removed.fields[name .. "." .. tostring(key)]
         if replacement then
             core.raise_here(("%s.%s was removed: %s"):format(name, key, replacement))
+        elseif value == nil and PUBLIC[name] and type(key) == "string" then
+            core.raise_here(("%s has no '%s'; there are: %s")
+                :format(name, key, table.concat(tables.list_keys(target), ", ")))
         end
         return type(value) == "table" and not getmetatable(value) and make_view(value, tostring(key)) or value
     end
@@ -82,6 +86,10 @@ end
 local function run_file(name)
     local chunk, text = core.load(name, make_environment())
     if chunk then
+        local is_shipped = name and name:find "^policies/"
+        if not is_shipped then
+            guard_syntax.check(core.where(chunk):gsub(":%d+$", ""), text)
+        end
         local outer = running
         running, sources[#sources + 1], setting_values.depth = text, text, setting_values.depth + 1
         local result = chunk()
@@ -157,8 +165,17 @@ local function define_builtins()
     end
     builtins._G, builtins.parse_json, builtins.set = nil, nil, make_settings_view()
     builtins.require, builtins.policy = core.keep_caller(require_module), core.keep_caller(define_policy)
+    builtins.address = setmetatable({}, { -- both a request and a module
+        __metatable = "read-only",
+        __call = core.keep_caller(function(_, fields) return address(fields) end),
+        __index = function(_, key) return require_module("address")[key] end,
+        __newindex = function(_, key) core.raise_here(("address.%s is read-only"):format(key)) end,
+    })
     is_builtin = tables.to_set(tables.list_keys(builtins))
     setmetatable(builtins, { __index = function(_, name)
+        if PUBLIC[name] or name == "default" then
+            return require_module(name)
+        end
         core.raise_here(('undefined global variable "%s"'):format(name))
     end })
 end

@@ -1,13 +1,19 @@
 --- Merges a policy with the policy that it extends, and finds the parts of the configuration that have no effect.
 
-local guards         = require "guards"
-local setting_values = require "setting_values"
-local tables         = require "tables"
+local conditions        = require "conditions"
+local entry_merge       = require "entry_merge"
+local guard_text        = require "guard_text"
+local probe_list        = require "probe_list"
+local removed           = require "removed"
+local setting_values    = require "setting_values"
+local tables            = require "tables"
+local transition_checks = require "transition_checks"
 
 local policy_merge = {}
 
-local KEYS = { "extends", "resources", "requires", "probes", "health", "remediation", "transitions", "alerts", "settle",
-    "status_every", "status_deadline", "status_fall", "checks", "cluster", "init", "migrate", "clean" }
+local KEYS = { "extends", "resources", "requires", "probes", "health", "remediation", "transitions", "only_if",
+    "checks", "cluster", "init", "migrate", "clean" }
+local NAMED_PARTS = { "probes", "requires", "remediation", "transitions", "checks" }
 
 -- Hints for keys that a new user is likely to write by mistake.
 local ADVICE = {
@@ -16,17 +22,26 @@ local ADVICE = {
     fence = "add a <fence> to the group",
 }
 
-local TRANSITION_NAMES = { StandbyFailingOver = "failover", DegradedFailingOver = "last_resort",
-    StandbyFailingBack = "failback" }
-
--- The settings that act only through one part of the default policy: its key, and its name there.
+-- The settings that act only through one field of the default policy: the key, the entry's name and the field.
 local PARTS = {
-    fail_after = { "transitions", "failover" },
-    failback = { "transitions", "failback" }, failback_after = { "transitions", "failback" },
-    restarts = { "remediation", "restart" }, restarts_within = { "remediation", "restart" },
-    share_mounted = { "requires", "share" }, disk = { "probes", "disk" }, heartbeat = { "probes", "alive" },
-    clock_every = { "probes", "clock" }, max_skew = { "probes", "clock" },
+    fail_after      = { "transitions", "failover", "when" },
+    failback        = { "transitions", "failback", "when" },
+    failback_after  = { "transitions", "failback", "when" },
+    restarts        = { "remediation", "restart", "attempts" },
+    restarts_within = { "remediation", "restart", "within" },
+    share_mounted   = { "requires", "share", "mounted" },
+    disk            = { "probes", "disk", "path" },
+    heartbeat       = { "probes", "alive", "every" },
+    clock_every     = { "probes", "clock", "every" },
+    max_skew        = { "probes", "clock", "max_skew" },
 }
+
+--- The file of a policy, for the modules that merge its parts.
+---@class PolicySource
+---@field refuse fun(place: table, text: string)  raises an error with the line of the table
+---@field where fun(place: any): string  "file:line"
+---@field copy fun(fields: table): table  a copy that has the same line
+---@field removes fun(name: string): boolean  the file has `NAME = false`, and not only `NAME = CONDITION and …`
 
 ---@class MergedPolicy
 ---@field spec table  its `resources` has one entry for each policy, the base first
@@ -55,86 +70,104 @@ local function reads_setting(text, name)
     return mentions(text, "set", name) or mentions(text, "param", name)
 end
 
--- Returns true if the text takes over the base's list `key`, or its item `name`.
-local function reuses(text, key, name)
-    text = strip_comments(text)
-    return text:find("%." .. key .. "[^.%w_]") or text:find("%." .. key .. "%." .. name .. "%f[^%w_]")
-end
-
 local function check_keys(core, spec)
     for key, value in pairs(spec) do
+        local is_setting = setting_values.rules[key] ~= nil and not tables.contains(KEYS, key)
         if ADVICE[key] then
             core.refuse(spec, ("policy has no key '%s': %s; see baton-policy(7)"):format(key, ADVICE[key]))
+        elseif removed.keys[key] or is_setting then
+            local name = removed.keys[key] or key
+            core.refuse(spec, ("policy has no key '%s'. It %s: write <set name=%q value=\"…\"/> in the configuration, "
+                .. "or settings.declare { %s = … } before the policy")
+                :format(key, removed.keys[key] and "was removed" or "is a setting", name, name))
         elseif not tables.contains(KEYS, key) then
             core.refuse(spec, ("policy has no key '%s'; there are: %s"):format(key, table.concat(KEYS, ", ")))
-        elseif type(value) ~= "table"
-            and tables.contains({ "probes", "requires", "remediation", "transitions", "checks" }, key) then
+        elseif value and type(value) ~= "table" and tables.contains(NAMED_PARTS, key) then
             core.refuse(spec, ("%s must be a table, not a %s"):format(key, type(value)))
         end
     end
 end
 
--- Returns copies of the list's items. A nested list, such as the base's, is unpacked, and `false` is left out.
-local function copy_items(core, key, items, into)
-    local ok, why = pcall(tables.reject_gaps, items, key)
-    for i, item in pairs(ok and items or core.refuse(items, why)) do
-        if math.type(i) ~= "integer" or item and type(item) ~= "table" then
-            core.refuse(items, type(item) == "function" and math.type(i)
-                and ("%s: item %d is a function, not a table"):format(key, i)
-                or ("%s must be a list { { … }, … }"):format(key))
-        elseif item and (type(item[1]) == "table" or next(item) == nil) then
-            copy_items(core, key, item, into)
-        elseif item then
-            for name in pairs(key == "transitions" and item or {}) do
-                if name ~= "from" and name ~= "to" and name ~= "when" then
-                    core.refuse(item, ("a transition has no key '%s'; there are: from, to, when"):format(name))
-                end
-            end
-            for name, create in pairs(guards) do
-                if item.when == create then
-                    core.refuse(item, ("%s is not called: write %s(…)"):format(name, name))
-                end
-            end
-            into[#into + 1] = core.make("policy", nil, item)
+-- Lets the table also have the fields of `known`, and raise an error for any other name. Returns the table.
+local function make_strict(core, target, title, known)
+    return setmetatable(target, { __index = function(_, name)
+        if type(name) == "string" and known[name] == nil then
+            core.raise_here(("%s has no '%s'; there are: %s")
+                :format(title, name, table.concat(tables.list_keys(known), ", ")))
         end
-    end
-    return into
+        return known[name] or nil
+    end })
 end
 
--- Returns a copy of the list in which an item can also be found by its name.
-local function export_list(core, key, items)
-    local copy, by_name = copy_items(core, key, items, {}), {}
-    for _, item in ipairs(copy) do
-        local name = item.builtin or item.name or TRANSITION_NAMES[tostring(item.from) .. tostring(item.to)] or ""
-        by_name[name] = by_name[name] or item
-    end
-    return setmetatable(copy, { __index = function(_, name)
-        if type(name) == "string" and not by_name[name] then
-            error(("%s has no '%s'; there are: %s"):format(key, name, table.concat(tables.list_keys(by_name), ", ")), 2)
+-- Returns a copy of the list in which an entry can also be found by its name.
+local function export_list(core, key, entries)
+    local copies, by_name = {}, {}
+    for i, entry in ipairs(entries) do
+        copies[i] = core.make("policy", nil, entry)
+        if entry.name then
+            by_name[entry.name] = copies[i]
         end
-        return by_name[name]
-    end })
+        if key == "transitions" then
+            make_strict(core, copies[i], "a transition", tables.merge({ name = false }, entry))
+        end
+    end
+    return make_strict(core, copies, key, by_name)
+end
+
+local function get_field(spec, key, name, field)
+    local entry = spec[key][name] or entry_merge.find(spec[key], name)
+    if type(entry) ~= "table" then
+        return nil
+    end
+    return (entry.spec or entry)[field]
+end
+
+-- Returns true if the value `new` is the base's value `old`, or a guard that may call it.
+local function keeps(new, old, text)
+    if type(new) ~= "function" then
+        return new == old
+    elseif guard_text.has_own_function(new) and strip_comments(text):find "%.when%f[^%w_]" then
+        return true
+    end
+    return guard_text.format(new):find(guard_text.format(old), 1, true) ~= nil
 end
 
 -- Returns the configured settings that have no effect, each with the reason.
 local function find_ineffective(core, spec, base, text)
     local ineffective = {}
-    for name in pairs(param) do
-        local key, part = table.unpack(PARTS[name] or {})
-        local own, why = key and spec[key], base and base.ineffective[name]
-        if key and not base then
-            why = ("%s extends no policy"):format(core.where(spec))
-        elseif own and (key == "transitions" or key == "remediation") then
-            why = not reuses(text, key, part) and ("%s has its own %s"):format(core.where(own), key) or why
-        elseif own and own[part] ~= nil then
-            why = ("%s replaces %s.%s"):format(core.where(own), key, part)
-        elseif (name == "settle" or name == "status_deadline" or name == "alerts" and param.alerts ~= "observe")
-            and spec[name] ~= nil then
-            why = ("%s has its own %s"):format(core.where(spec), name)
+    for name, path in pairs(PARTS) do
+        if param[name] ~= nil and not reads_setting(text, name) then
+            local new = get_field(spec, table.unpack(path))
+            if not base then
+                ineffective[name] = ("%s extends no policy"):format(core.where(spec))
+            elseif keeps(new, get_field(base.spec, table.unpack(path)), text) then
+                ineffective[name] = base.ineffective[name]
+            else
+                ineffective[name] = ("%s overrides %s"):format(core.where(spec), table.concat(path, "."))
+            end
         end
-        ineffective[name] = why and not reads_setting(text, name) and why or nil
     end
     return ineffective
+end
+
+-- Returns the merged `probes` or `requires`, and adds to `removals`.
+local function merge_probes(source, spec, key, inherited, removals)
+    local own = source.copy(spec[key] or spec)
+    for name, item in pairs(own) do
+        if not spec[key] then
+            own[name] = nil -- An empty table with the policy's line, for error messages.
+        elseif type(name) ~= "string" then
+            source.refuse(own, ("each entry of %s must have a name: { NAME = probe.tcp { … } }"):format(key))
+        elseif item == false and inherited[name] == nil and source.removes(name) then
+            removals[name] = own
+        else
+            own[name] = probe_list.override(inherited[name], item)
+        end
+    end
+    if spec[key] == false then
+        return own
+    end
+    return tables.fill(own, inherited)
 end
 
 -- Returns "file:line" of a key of the policy, without the directory. Only tables and functions know their line.
@@ -163,34 +196,31 @@ function policy_merge.extend(core, spec, base_value, text)
     check_keys(core, spec)
     local base = merged_of[base_value]
     local inherited = base and base.spec or {}
-    local merged = { spec = spec, ineffective = find_ineffective(core, spec, base, text),
-        removals = tables.merge({}, base and base.removals or {}) }
+    local merged = { spec = spec, removals = tables.merge({}, base and base.removals or {}) }
+    local source = {
+        refuse = core.refuse,
+        where = core.where,
+        copy = function(fields) return core.make("policy", nil, fields) end,
+        removes = function(name) return text:find("%f[%w_]" .. name:gsub("%W", "%%%0") .. "%s*=%s*false") ~= nil end,
+    }
     spec.health_at = spec.health and locate_key(core, spec, "health", text) or nil
     spec.remediation_at = spec.remediation and locate_key(core, spec, "remediation", text) or nil
     for _, key in ipairs { "probes", "requires" } do
-        local own = core.make("policy", nil, spec[key] or core.make("policy", nil, spec))
-        for name, item in pairs(own) do
-            if not spec[key] then
-                own[name] = nil -- An empty table with the policy's line, for error messages.
-            elseif type(name) ~= "string" then
-                core.refuse(own, ("each entry of %s must have a name: { NAME = probe.tcp { … } }"):format(key))
-            elseif item == false and (inherited[key] or {})[name] == nil
-                and text:find("%f[%w_]" .. name .. "%s*=%s*false") then
-                merged.removals[name] = own
-            end
-        end
-        spec[key] = tables.merge(own, tables.merge(tables.merge({}, inherited[key] or {}), own))
+        spec[key] = merge_probes(source, spec, key, inherited[key] or {}, merged.removals)
     end
-    for _, key in ipairs { "transitions", "remediation" } do
-        spec[key] = copy_items(core, key, spec[key] or inherited[key] or {}, {})
+    for _, key in ipairs { "transitions", "remediation", "checks" } do
+        spec[key] = entry_merge.merge(source, key, spec[key], inherited[key] or {})
     end
+    spec.only_if = conditions.merge(source, inherited.only_if, spec)
     spec.resources = tables.join(inherited.resources or {}, { spec.resources })
-    spec.checks = tables.join(inherited.checks or {}, spec.checks or {})
-    for key, value in pairs(inherited) do
-        spec[key] = spec[key] == nil and value or spec[key]
-    end
-    local value = { health = spec.health, transitions = export_list(core, "transitions", spec.transitions),
-        remediation = export_list(core, "remediation", spec.remediation) }
+    tables.fill(spec, inherited)
+    transition_checks.run(source, spec, inherited.transitions or {})
+    merged.ineffective = find_ineffective(core, spec, base, text)
+    local value = make_strict(core, {}, "the base policy", {
+        health = spec.health or false,
+        transitions = export_list(core, "transitions", spec.transitions),
+        remediation = export_list(core, "remediation", spec.remediation),
+    })
     merged_of[value] = merged
     return value
 end

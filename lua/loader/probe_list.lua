@@ -154,6 +154,17 @@ local function collect_probes(list, r, set)
     return probes
 end
 
+--- Returns what takes the place of the probe `old`: `new`, or for a plain table of fields, the probe with these fields.
+function probe_list.override(old, new)
+    local is_probe = type(old) == "table" and old.kind and not resource.is_resource(old)
+    if not is_probe or type(new) ~= "table" or new.kind then
+        return new
+    end
+    local fields = tables.fill(tables.merge({}, new), old)
+    fields.kind, fields.role = nil, nil
+    return probe[old.kind](fields)
+end
+
 local function add_resource_probes(list, overrides, set)
     for i, r in ipairs(list) do
         list.probes_of[i] = {}
@@ -161,7 +172,7 @@ local function add_resource_probes(list, overrides, set)
             local override = overrides[name]
             local is_replaced = type(override) == "table" and not is_node_probe(override)
             if is_replaced or override == false then
-                p = override
+                p = probe_list.override(p, override)
                 overrides[name] = nil
             end
             local is_invalid = p and type(p) ~= "table"

@@ -75,6 +75,25 @@ local function add_resources(list, added, elements)
     end
 end
 
+-- Applies each `NAME = false` in a policy's `resources`.
+local function remove_resources(list, items, elements)
+    for name, value in pairs(items) do
+        if type(name) == "string" then
+            local r, at = tables.find(list, function(other) return other.name == name end)
+            if value ~= false then
+                error(("resources are listed in their start order: write the resource without `%s =`"):format(name), 0)
+            elseif not r then
+                error(("resources has no '%s'; there are: %s")
+                    :format(name, table.concat(tables.list_field(list, "name"), ", ")), 0)
+            elseif elements[r] then
+                error(("%s: <%s> has no effect, because the policy removes %s: remove the element instead")
+                    :format(elements[r].where, elements[r].tag, name), 0)
+            end
+            table.remove(list, at)
+        end
+    end
+end
+
 --- Returns the group's resources in start order. Raises an error for an invalid or contradictory one.
 ---@param layers table[]  the key `resources` of each policy, the base first
 ---@param find_module fun(name: string): any  loads a public module or the administrator's; nil if there is none
@@ -98,7 +117,10 @@ function resource_merge.build(layers, find_module)
             end
         end
     end
-    for _, added in ipairs(flat) do
+    for i, added in ipairs(flat) do
+        if not resource.is_resource(layers[i]) then
+            remove_resources(list, layers[i], elements)
+        end
         add_resources(list, added, elements)
     end
     return list

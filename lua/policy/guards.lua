@@ -56,7 +56,7 @@ end
 
 --- Returns a guard that is true if the active node has been unhealthy, or the group without one, for `s` seconds. A
 --- node that is shutting down or can't start the service is unhealthy. The guard is false while the health is unknown.
---- An external alarm that requests a failover (see the policy key `alerts`) makes it true at once.
+--- An external alarm that requests a failover (see the setting `alerts`) makes it true at once.
 ---@param s Duration  0: no delay
 ---@return Guard
 function guards.active_unhealthy_for(s)
@@ -129,7 +129,7 @@ function guards.service_down_for(s)
 end
 
 --- Returns a guard that is true if the node has a lower priority number than the active node, and has been a healthy
---- standby for `s` seconds. An external all-clear that requests a failback (see the policy key `alerts`) skips the
+--- standby for `s` seconds. An external all-clear that requests a failback (see the setting `alerts`) skips the
 --- delay, but the node must still be healthy.
 ---@param s Duration
 ---@return Guard
@@ -163,7 +163,7 @@ function guards.preferred_healthy_for(s)
 end
 
 --- Returns a guard that is true if an external all-clear requests a failback to the node, and the node is healthy. Use
---- it to fail back only on an all-clear; see the policy key `alerts`.
+--- it to fail back only on an all-clear; see the setting `alerts`.
 ---@return Guard
 function guards.all_clear()
     return function(node)
@@ -249,6 +249,8 @@ end
 local function parse_weekdays(days)
     if days == nil then
         return nil
+    elseif type(days) ~= "table" or not days[1] then
+        error('within_hours: days must be a list of at least one day, such as { "sat", "sun" }', 4)
     end
     local set = {}
     for _, day in ipairs(days) do

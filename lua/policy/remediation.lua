@@ -15,7 +15,7 @@ end
 ---   (default: the resource's timeout). when: replaces the condition
 ---@return Remediation
 function remediation.restart(spec)
-    return describe("restart", spec, "attempts, within, deadline, when")
+    return describe("restart", spec, "attempts, within, deadline, when, only_if")
 end
 
 --- Adds lost floating addresses again, for example after a network restart on the node.
@@ -23,13 +23,14 @@ end
 ---   seconds (600)
 ---@return Remediation
 function remediation.restore_addresses(spec)
-    return describe("restore_addresses", spec, "attempts, within")
+    return describe("restore_addresses", spec, "attempts, within, only_if")
 end
 
 --- Mounts a required share again on any Linux node on which it is not mounted. The share must be in /etc/fstab.
+---@param spec? { only_if?: Guard }
 ---@return Remediation
-function remediation.mount_shares()
-    return describe("mount_shares", nil, "")
+function remediation.mount_shares(spec)
+    return describe("mount_shares", spec, "only_if")
 end
 
 --- Restarts the required services (the resources in `requires`) that have failed on a standby.
@@ -37,7 +38,7 @@ end
 ---   `within` seconds (60)
 ---@return Remediation
 function remediation.restart_standbys(spec)
-    return describe("restart_standbys", spec, "attempts, within")
+    return describe("restart_standbys", spec, "attempts, within, only_if")
 end
 
 return remediation

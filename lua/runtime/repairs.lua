@@ -1,5 +1,6 @@
 --- Implements the built-in repairs of remediation.lua, and turns a policy's `remediation` into what the host reads.
 
+local conditions      = require "conditions"
 local default_health  = require "default_health"
 local futility        = require "futility"
 local guards          = require "guards"
@@ -199,10 +200,15 @@ end
 function repairs.build(list, wanted)
     local items = {}
     for _, item in ipairs(wanted) do
+        local first, only_if = #items + 1, item.only_if
+        item.only_if = nil
         if BUILTIN[item.builtin] then
             BUILTIN[item.builtin](list, item.spec, items)
         else
             table.insert(items, item)
+        end
+        for i = first, #items do
+            items[i].when = conditions.apply(items[i].when or is_unhealthy, only_if)
         end
     end
     if next(list.services) then
@@ -210,7 +216,6 @@ function repairs.build(list, wanted)
     end
     table.insert(items, make_added_start(list))
     for _, item in ipairs(items) do
-        item.when = item.when or is_unhealthy
         if type(item.when) == "function" and not item.requirement and list.required[1] then
             item.when = unless_futile(list, guards.all(item.when))
         end

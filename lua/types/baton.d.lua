@@ -131,15 +131,18 @@ param = {}
 ---@field from "Standby"|"Degraded"  the state of the node that takes over. "Degraded" is the last resort: it applies
 ---   only while the service is down
 ---@field to "FailingOver"|"FailingBack"  "FailingBack" is a planned move, which hooks can veto
----@field when Guard  a guard: a function(node, group) that returns true or false, a reason, and the seconds after which
+---@field when? Guard  a guard: a function(node, group) that returns true or false, a reason, and the seconds after which
 ---   to call it again
+---@field only_if? Guard|table<string|integer, Guard|false>  a further guard, which adds to those of the base
+---@field name? string  the name of an entry of a list (default: that of default.lua's entry with these states)
 
 --- A repair that is tried on a node before the service moves.
 ---@class Remediation
----@field name? string           the name in the journal (default: the name of `run`)
+---@field name? string           the name in the journal (default: its key, or the name of `run`)
 ---@field when? fun(node: Node): boolean, string?  a function(node) that returns whether the repair is needed, and why
 ---   (default: the node is unhealthy)
----@field run "restart"|Action|fun(node: Node): boolean?, string?  a function(node) that repairs, and may wait. It
+---@field only_if? Guard|table<string|integer, Guard|false>  a further guard, which adds to those of the base
+---@field run? "restart"|Action|fun(node: Node): boolean?, string?  a function(node) that repairs, and may wait. It
 ---   fails by returning false or a failed Result. "restart" is the repair of `remediation.restart`
 ---@field deadline? Duration       seconds for one attempt (default: 10); for "restart", for each start (default: the
 ---   resource's timeout)
@@ -148,36 +151,23 @@ param = {}
 ---@field within? Duration         the period for `attempts`, in seconds (default: 60)
 ---@field on? "active"|"any"     "any": repair the standbys too (default: "active")
 
---- The moves that an external monitoring system may trigger by reporting "down" or "all clear". An alarm skips the
---- delay of `active_unhealthy_for` and `preferred_healthy_for`; all other guards, a pause and a block still apply.
----@class Alerts
----@field down? "nothing"|"failover"   fail over if the active node is reported down; an alarm that names no node refers
----   to the active node (default: "nothing")
----@field clear? "nothing"|"failback"  on an all-clear, fail back once the preferred node is healthy (default:
----   "nothing")
-
---- The keys of `policy`. The default of each is the base's value.
+--- The keys of `policy`. Their entries merge with the base's by name, and `false` removes one.
 ---@class PolicySpec
 ---@field extends? string|false         the base: a shipped policy, a file beside this one, or none (default: "default")
 ---@field resources? (Resource|Resource[])[]  added to <resources>; one that is already there gains the options given
 ---@field requires? table<string, Probe|Resource|false>  by name: probes and services that a node needs before a start
 ---@field probes? table<string, Probe|false>  by name: the probes of a node. The name must not be a field of Node
 ---@field health? Health                a function(node) that returns whether the node may serve (nil: unknown), and why
----@field transitions? (Transition|Transition[])[]  the automatic moves; {}: the service never moves by itself
----@field remediation? (Remediation|Remediation[])[]  repairs to try, in this order, before a move
----@field status_every? number          seconds between two status checks (default: the setting `every`)
----@field settle? number                seconds to wait for silent nodes after batond starts (default: 10)
----@field status_deadline? number       timeout in seconds of one status check (default: 5)
----@field status_fall? integer          reports until a resource that is not running has failed (default: `fall`)
----   3)
----@field alerts? Alerts                the moves that an external alarm may trigger (default: alarms are only logged)
----@field checks? Check[]               checks that must pass for the group to be ready
+---@field transitions? table<string|integer, Transition|Transition[]|false>|false  by name: the automatic moves
+---@field only_if? Guard|table<string|integer, Guard|false>  a further guard of all transitions, or several by name
+---@field remediation? table<string|integer, Remediation|Remediation[]|false>|false  by name: repairs before a move
+---@field checks? table<string|integer, Check|false>  checks that must pass for the group to be ready
 ---@field cluster? Check[]              the columns of `baton status --servers`
 ---@field init? Step[]                  the steps of `baton init`, which sets up a fresh installation
 ---@field migrate? Step[]               the steps of `baton migrate`, which converts an existing installation
 ---@field clean? Step[]                 the steps of `baton migrate --clean`, which removes what a migration moved aside
 
---- The parts of a policy that another one can reuse, as in `require("default").transitions`.
+--- The parts of a policy that another one can reuse, as in `default.transitions`.
 ---@class Policy
 ---@field health Health
 ---@field transitions Transition[]   the list; its items are also the fields `failover`, `last_resort` and `failback`

@@ -35,6 +35,21 @@ function guard_text.format(value)
     return (call and call.name .. "(%s)" or "{ %s }"):format(table.concat(items, ", "))
 end
 
+--- Returns how a guard was made, as { name = "all", ARGUMENT… }. The table is empty for any other value.
+function guard_text.get_call(guard)
+    return calls[guard] or {}
+end
+
+--- Returns true if the guard is, or contains, a function that the policy has written.
+function guard_text.has_own_function(guard)
+    for _, argument in ipairs(guard_text.get_call(guard)) do
+        if guard_text.has_own_function(argument) then
+            return true
+        end
+    end
+    return type(guard) == "function" and not calls[guard]
+end
+
 --- Returns true if the guard is certain to become true while the service is down.
 function guard_text.only_waits(guard)
     local call, waiting = calls[guard] or {}, 0

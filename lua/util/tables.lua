@@ -13,6 +13,16 @@ function tables.merge(into, fields)
     return into
 end
 
+--- Copies the fields of `defaults` that the table `into` lacks, and returns `into`.
+function tables.fill(into, defaults)
+    for key, value in pairs(defaults) do
+        if into[key] == nil then
+            into[key] = value
+        end
+    end
+    return into
+end
+
 --- Returns the first item of the list for which `test` returns true, and its index.
 function tables.find(list, test)
     for i, item in ipairs(list) do

@@ -1,18 +1,14 @@
 --- Ask a webhook before any automatic move. Without its consent the service stays where it is, even if it is down.
 --- A guard can't wait for an answer, so a probe asks while a move is due, and the guards read its result.
 
-local due, transitions = {}, {}
-local function approved(node) return node.webhook.ok, "the webhook has not agreed: " .. node.webhook.detail end
-for i, t in ipairs(require("default").transitions) do
-    due[i], transitions[i] = t.when, { from = t.from, to = t.to, when = all(t.when, approved) }
-end
-local is_move_due = any(table.unpack(due))
+local moves = default.transitions
+local is_move_due = any(moves.failover.when, moves.last_resort.when, moves.failback.when)
 
 local function ask(node)
     return is_move_due(node, group) and http { url = "https://ops.example.org/may-move?to=" .. node.name } or nil
 end
 
 return policy {
-    probes      = { webhook = probe.custom { run = ask, on = "others", warn_only = true, rise = 1, fall = 1 } },
-    transitions = transitions,
+    probes  = { webhook = probe.custom { run = ask, on = "others", warn_only = true, rise = 1, fall = 1 } },
+    only_if = function(node) return node.webhook.ok, "the webhook has not agreed: " .. node.webhook.detail end,
 }

@@ -6,7 +6,7 @@ local function read_page(node)
         return nil, port.detail -- The controller may be cut off. The other probes notice a dead node.
     end
     local answer = http { url = "http://" .. node.address .. ":8081/health", timeout = 5 }
-    local page = require("json").parse(answer.out)
+    local page = json.parse(answer.out)
     if type(page) ~= "table" then
         return false, "no health page: " .. answer.detail
     end

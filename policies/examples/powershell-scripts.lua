@@ -2,7 +2,7 @@
 
 return policy {
     resources = {
-        require("commands").new {
+        commands.new {
             name   = "mail",
             start  = [[& 'C:\Scripts\Start-Mail.ps1']],
             stop   = [[& 'C:\Scripts\Stop-Mail.ps1']],

@@ -1,6 +1,6 @@
 --- Fail over when the active node's queue is too long.
 
-require("settings").declare { queue_max = 500 }
+settings.declare { queue_max = 500 }
 
 local function check_queue(node)
     local result = node:exec { command = "ls /var/spool/shop | wc -l" }
@@ -13,5 +13,5 @@ end
 
 return policy {
     probes      = { queue = probe.custom { run = check_queue, on = "active", every = 10 } },
-    remediation = {}, -- no restart first
+    remediation = { restart = false },
 }

@@ -1,9 +1,5 @@
 --- A kind of resource, not a policy. With this file beside baton.xml, <supervisor name="worker"/> is a resource.
 
-local commands = require "commands"
-local remote   = require "remote"
-local resource = require "resource"
-
 local function from_xml(element)
     local options = resource.read_attributes(element, { name = "string!" }) -- and port, check, start-timeout …
     local program = remote.quote(options.name)

@@ -8,6 +8,8 @@ settings.declare {
     every = settings.number(1, 0.05),
     fall  = settings.number(3, 1),
     port  = settings.number(2525, 1),
+    status_deadline = 2,
+    settle = 1,
 }
 
 local addresses = address.floating()
@@ -25,7 +27,4 @@ return policy {
     },
     health        = function(node) return node.service.ok and not node.alive.failed end,
     transitions   = { { from = "Standby", to = "FailingOver", when = active_unhealthy_for(0) } },
-    status_every  = set.every,
-    status_deadline = 2,
-    settle        = 1,
 }

@@ -4,10 +4,10 @@ local service = require("resource").new {
     status = function() return "running" end,
 }
 
+require("settings").declare { every = 60 }
 return policy {
     extends = false,
     resources = { service },
-    status_every = 60,
     probes = { port = probe.tcp { port = tonumber(param.port), every = 0.5, timeout = 0.4, fall = 1, rise = 1 } },
     health = function()
         return true, "whatever its port does"

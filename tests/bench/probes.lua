@@ -7,13 +7,13 @@ local service = require("resource").new {
 local probes, names = {}, {}
 for kind in param.kinds:gmatch "%S+" do
     names[#names + 1] = kind
-    probes[kind] = probe[kind] { port = kind == "http" and 2526 or 2525, every = param.every, timeout = 1 }
+    probes[kind] = probe[kind] { port = kind == "http" and 2526 or 2525, every = param.interval, timeout = 1 }
 end
 
+require("settings").declare { every = 60 }
 return policy {
     extends = false,
     resources = { service },
-    status_every = 60,
     probes = probes,
     health = function(node)
         local ok = true

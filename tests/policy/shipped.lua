@@ -106,7 +106,10 @@ local function evaluate_failover(param, first, second)
     end
     update_health(one)
     update_health(two)
-    return one, two, host.require "guards".all(policy.transitions[1].when, policy.transitions[1].helps)(two, host.group)
+    local failover = host.require "tables".find(policy.transitions, function(t)
+        return t.from == "Standby" and t.to == "FailingOver"
+    end)
+    return one, two, host.require "guards".all(failover.when, failover.helps)(two, host.group)
 end
 
 local refused = observed("failed", { run = 3, detail = "connection refused" })

@@ -111,8 +111,7 @@ static void build_reply(
         snprintf(
             answer->text, sizeof answer->text,
             "the alarm causes no move: %s. To let alarms act: <set name=\"alerts\" "
-            "value=\"command\"/> for a policy that came with Baton, alerts = { down = \"failover\" "
-            "} in one of your own; see baton-policy(7), ALARMS FROM OUTSIDE",
+            "value=\"command\"/>; see baton-policy(7), ALARMS FROM OUTSIDE",
             result->text);
     } else {
         answer->end = result->end == GROUP_ALERT_REFUSED ? CONTROLLER_ALERT_REFUSED

@@ -287,6 +287,8 @@ static void read_settings(lua_State *L, int index)
     rules->upgrade_wait_ms = table_get_duration_ms(L, index, "upgrade_wait", 0, 0);
     rules->start_attempts = table_get_int(L, index, "start_attempts", 1, 1, 1000);
     rules->status_fall = table_get_int(L, index, "status_fall", 3, 1, 100);
+    rules->alert_failover = table_get_bool(L, index, "obeys_alerts", false);
+    rules->alert_failback = rules->alert_failover;
 }
 
 static int require_probe(lua_State *L, int index, const char *name)
@@ -330,30 +332,6 @@ static void flag_probe_roles(lua_State *L, int index)
     }
 }
 
-/* Reads alerts = { down = "failover", clear = "failback" }: the moves that alarms may request. */
-static void read_alerts(lua_State *L, int index)
-{
-    static const char *const keys[] = {"down", "clear", NULL};
-    static const char *const down[] = {"nothing", "failover", NULL};
-    static const char *const clear[] = {"nothing", "failback", NULL};
-    struct group_rules *rules = &host_get_policy(L)->table.rules;
-    int type = lua_getfield(L, index, "alerts"), at = lua_gettop(L);
-
-    if (type != LUA_TNIL && type != LUA_TTABLE) {
-        table_raise_error(
-            L, index,
-            "the policy's field alerts must be a table { down = \"failover\", clear = \"failback\" "
-            "}, not a %s",
-            lua_typename(L, type));
-    }
-    if (type == LUA_TTABLE) {
-        table_check_keys(L, at, "alerts", keys);
-        rules->alert_failover = table_get_choice(L, at, "down", down, 0) == 1;
-        rules->alert_failback = table_get_choice(L, at, "clear", clear, 0) == 1;
-    }
-    lua_pop(L, 1);
-}
-
 static const char *read_place(lua_State *L, int index, const char *key)
 {
     const char *place =
@@ -383,7 +361,6 @@ void table_read_policy(lua_State *L)
     luaL_checkstack(L, 32, NULL);
     policy->table_line = line > 0 ? line : 1;
     read_settings(L, index);
-    read_alerts(L, index);
     probes_read(L, index);
     resources_read(L, index);
     flag_probe_roles(L, index);

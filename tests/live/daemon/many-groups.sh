@@ -22,10 +22,10 @@ local service = require("resource").new {
     kind = "test", name = "service", start = function() end, stop = function() end,
     status = function(node) return node.priority == 1 and "running" or "stopped" end,
 }
+require("settings").declare { every = 60 }
 return policy {
     extends = false,
     resources = { service },
-    status_every = 60,
     probes = { ssh = probe.tcp { port = 22, every = 60 } },
     health = function() return true, "always" end,
     transitions = { { from = "Standby", to = "FailingOver", when = active_unhealthy_for(60) } },

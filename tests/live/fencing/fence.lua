@@ -32,10 +32,10 @@ local service = require("resource").new {
     start_timeout = 5, stop_timeout = 5,
 }
 
+require("settings").declare { every = 0.1, settle = 0.5 }
 return policy {
     extends = false,
     resources = { service },
-    status_every = 0.1,
     probes = {
         health = probe.custom {
             run = function(node) return exists(node, "ok") end, every = 0.1, timeout = 5, fall = 2, rise = 2,
@@ -43,5 +43,4 @@ return policy {
     },
     health = function(node) return node.health.ok end,
     transitions = { { from = "Standby", to = "FailingOver", when = active_unhealthy_for(0) } },
-    settle = 0.5,
 }

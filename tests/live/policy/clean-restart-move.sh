@@ -8,7 +8,6 @@ use_own_policy <<'END'
     probes = { space = probe.exec { command = "test ! -e /var/log/full" } },
     remediation = {
         { name = "clean up", attempts = 1, within = 3600, run = function(node) return node:exec { command = "true" } end },
-        require("remediation").restart(),
     },
 END
 lab_guard fence=hook every=1

@@ -6,7 +6,7 @@
 lab_enter systemd "$@"
 lab_up records
 cat >"$LAB_DIR/controller/own.lua" <<'END'
-return policy { remediation = { { name = "own restart", attempts = 2, run = function(node)
+return policy { remediation = { restart = false, { name = "own restart", attempts = 2, run = function(node)
     return node:exec { command = "systemctl restart records" }
 end } } }
 END

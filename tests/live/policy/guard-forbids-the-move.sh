@@ -5,8 +5,8 @@
 lab_enter systemd "$@"
 lab_up records
 use_own_policy <<END
-    transitions = { { from = "Standby", to = "FailingOver",
-        when = all(active_unhealthy_for(0), function(node) return node.arbiter.ok, "the arbiter must agree" end) } },
+    transitions = { failover = { only_if = function(node) return node.arbiter.ok, "the arbiter must agree" end },
+        last_resort = false, failback = false },
     probes = { arbiter = probe.exec { warn_only = true, where = "controller", command = "test -e $LAB_DIR/may-move" } },
 END
 lab_configure fence=hook failback=false

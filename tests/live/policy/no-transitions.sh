@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../cases/common"
 lab_enter systemd "$@"
 lab_up records
-use_own_policy <<<'transitions = {},'
+use_own_policy <<<'transitions = false,'
 install -D /dev/stdin "$LAB_DIR/controller/hooks/blocked.d/50-give-up" <<END
 #!/bin/sh
 BATON_SOCKET=$LAB_DIR/controller/control.sock exec $LAB_BUILD/tools/baton/baton pause "\$BATON_GROUP" --reason "given up"

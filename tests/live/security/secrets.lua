@@ -41,10 +41,10 @@ local service = require("resource").new {
     start_timeout = 20, stop_timeout = 20,
 }
 
+require("settings").declare { every = 0.1, settle = 0.3 }
 return policy {
     extends = false,
     resources = { service },
-    status_every = 0.1,
     probes = {
         windows = probe.custom {
             run = function(node)
@@ -60,5 +60,4 @@ return policy {
     health = function()
         return true
     end,
-    settle = 0.3,
 }

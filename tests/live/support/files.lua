@@ -65,10 +65,10 @@ local volume = param.volume and require("resource").new {
     end,
 }
 
+require("settings").declare { every = 0.05, settle = 0.3 }
 return policy {
     extends = false,
     resources = volume and { volume, service } or { service },
-    status_every = param.every or 0.05,
     probes = {
         health = probe.custom {
             run = function(node)
@@ -87,6 +87,4 @@ return policy {
         { from = "Standby", to = "FailingOver", when = active_unhealthy_for(0) },
         { from = "Standby", to = "FailingBack", when = preferred_healthy_for(3600) },
     },
-    alerts = param.alerts == "command" and { down = "failover", clear = "failback" } or nil,
-    settle = param.settle or 0.3,
 }

@@ -22,10 +22,10 @@ local function keep_alive(node)
     return up ~= nil, why
 end
 
+require("settings").declare { every = 5 }
 return policy {
     extends = false,
     resources = { ip },
-    status_every = 5,
     probes = {
         smtp  = probe.smtp { port = 25, every = 2, timeout = 1 },
         alive = probe.custom { every = 2, timeout = 3, run = keep_alive },

@@ -16,6 +16,7 @@ local ip = resource.new {
     end,
 }
 
+require("settings").declare { status_deadline = 7 }
 return policy {
     extends = false,
     resources = { ip },
@@ -23,7 +24,6 @@ return policy {
         smtp = probe.smtp { port = 25, every = 2, timeout = 1 },
         ssh  = probe.ssh { every = 2, timeout = 1 },
     },
-    status_deadline = 7,
     health = function(node) return node.smtp.ok and node.ssh.ok end,
     transitions = {
         { from = "Standby", to = "FailingOver", when = active_unhealthy_for(0) },

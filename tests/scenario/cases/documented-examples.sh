@@ -34,17 +34,11 @@ address='<address ip="192.0.2.100/24" interface="eth0"/>'
 check_group hang_service "<resources>$address<unit name='apache2.service' port='80'/></resources>" server02 1
 check_group hang_service "<require unit='haproxy.service' port='80'/><resources>$address</resources>" server01 2
 cat >policy.lua <<'END'
-local address, systemd = require "address", require "systemd"
-local remediation = require "remediation"
-
 return policy {
     resources   = { address.floating(), systemd.unit { "postgresql@15-main", probes = { service = probe.tcp { port = 5432 } } } },
     requires    = { share = probe.share {} },
-    remediation = { remediation.restart { attempts = 1, within = 600 } },
-    transitions = {
-        { from = "Standby", to = "FailingOver", when = active_unhealthy_for(6) },
-        { from = "Standby", to = "FailingBack", when = preferred_healthy_for(600) },
-    },
+    remediation = { restart = { attempts = 1, within = 600 } },
+    transitions = { failover = { when = active_unhealthy_for(6) } },
 }
 END
 check_group crash_service "<resources>$address</resources><share path='/srv/db'/><policy file='policy.lua'/>" server02 1

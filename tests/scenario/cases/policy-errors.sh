@@ -19,7 +19,7 @@ declare -A functions=(
     [always]='requires = { own = probe.custom { run = function() loaded = -math.huge; return broken(yes)() end } }'
     [resource]='resources = { require("systemd").unit { "db.service", probes = { own = probe.custom { run = broken(yes) } } } }'
     [health]='health = broken(default.health)'
-    [failover]='transitions = { { from = "Standby", to = "FailingOver", when = broken(active_unhealthy_for(0)) } }'
+    [failover]='transitions = { failover = { when = broken(active_unhealthy_for(0)) } }'
     [failback]='transitions = { default.transitions, { from = "Standby", to = "FailingBack", when = broken(negate(yes)) } }'
     [when]='remediation = { { name = "own", when = broken(function() return false end), run = yes } }'
     [repair]='remediation = { { name = "own", attempts = 1, within = 3600, when = is_late, run = broken(yes) } }'

@@ -9,7 +9,7 @@ broken='crash_service "server01", refuse_start "server01"'
 for fault in "$broken" 'shut_down "server01"' 'crash "server01"'; do
     configure - <<'END'
 return policy {
-    transitions = { { from = "Standby", to = "FailingOver", when = active_unhealthy_for(300) } },
+    transitions = { failover = { when = active_unhealthy_for(300) }, last_resort = false },
 }
 END
     simulate >output <<END || fail "$(cat output)"
@@ -23,7 +23,7 @@ return scenario "the move waits for its guard" {
 END
 done
 
-configure - <<<'return policy { transitions = {} }'
+configure - <<<'return policy { transitions = false }'
 simulate >output <<END || fail "$(cat output)"
 return scenario "without a transition, Baton restarts in place until an operator moves the service" {
     at(60, $broken),
@@ -47,15 +47,15 @@ return scenario "a scenario's answer counts for a query, and during a start" {
 }
 END
 
-configure - <<<'return policy { transitions = {} }'
+configure - <<<'return policy { transitions = false }'
 check_policy >output 2>&1 && grep -q warning output || fail "policy check must warn, and not refuse: $(cat output)"
 
 is_refused() { # KEYS PATTERN
     configure - <<<"return policy { $1 }"
     ! check_policy >output 2>&1 && grep -qE "$2" output || fail "policy { $1 } must be refused with '$2': $(cat output)"
 }
-SETTINGS='<set name="failback" value="false"/>' is_refused 'transitions = {}' 'baton.xml:[0-9]+: .*failback has no effect'
-SETTINGS='<set name="restarts" value="3"/>' is_refused 'remediation = {}' 'baton.xml:[0-9]+: .*restarts has no effect'
+SETTINGS='<set name="failback" value="false"/>' is_refused 'transitions = false' 'baton.xml:[0-9]+: .*failback has no effect'
+SETTINGS='<set name="restarts" value="3"/>' is_refused 'remediation = false' 'baton.xml:[0-9]+: .*restarts has no effect'
 is_refused 'resources = { require("systemd").unit { "db", port = 1 } }' 'baton.xml:[0-9]+: .*port has no effect'
 is_refused 'probes = { dsik = false }' "policy.lua:1: .*dsik"
 is_refused 'health = function(node) local _ = node.disk.ok end' 'policy.lua:1: .*must return'

@@ -240,12 +240,9 @@ local function explain_undefined_global(name, code)
     local usage = code:match("%f[%w_]" .. name .. "%.[%w_]+") or name
     local declared = {}
     for names in table.concat(lines, "\n"):gmatch "%f[%w_][lf][ou][cnr][%w_ ,(]*" do declared[#declared + 1] = names end
-    if PUBLIC_MODULES:find("%f[%w]" .. name .. " ") then
-        return ('the module %s is not loaded; add local %s = require "%s" at the top'):format(name, name, name)
-    end
     return explain_by_patterns(usage, UNAVAILABLE) or ("%s is not defined; %s"):format(name,
-        suggest_similar_name(name, table.concat(declared, " ") .. " true false nil policy set "
-            .. join_sorted_keys(globals) .. " " .. join_sorted_keys(get_module_fields "guards"))
+        suggest_similar_name(name, table.concat(declared, " ") .. " true false nil policy set default "
+            .. PUBLIC_MODULES .. join_sorted_keys(globals) .. " " .. join_sorted_keys(get_module_fields "guards"))
         or ('if it is text, write it in quotes, "%s"; otherwise define it before this line'):format(name))
 end
 
@@ -272,7 +269,7 @@ local function explain_runtime_error()
         return ("an argument of %s is missing or has the wrong type; most functions take one table, { key = value }: "
             .. "see baton-lua(7)"):format(name), n
     end
-    local global = message:match '^undefined global variable "([%w_]+)"$' or message:match "index.*global '(address)'"
+    local global = message:match '^undefined global variable "([%w_]+)"$'
     if global then return explain_undefined_global(global, code), n end
     local name = message:match "^attempt .*%(%a+ '([%w_]+)'%)$"
     local owner, separator = code:match("%f[%w_.]([%w_.]+)([.:])" .. (name or "\n") .. "%f[^%w_]")

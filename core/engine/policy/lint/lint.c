@@ -291,6 +291,32 @@ static void vary_probe_results(struct lint *lint, int owner)
     free_scratch_group(lint);
 }
 
+/* Returns true if the guard of transition `i` is true for node 0, while both it and the active last
+ * node are healthy. */
+static bool fires_while_healthy(struct lint *lint, int i, struct policy_verdict *verdict)
+{
+    return lint->group->node[0].fsm.state == FSM_STANDBY &&
+           lint->group->node[lint->group->n_nodes - 1].fsm.state == FSM_ACTIVE &&
+           policy_evaluate_guard(lint->policy, i, 0, verdict, NULL) == BATON_OK &&
+           verdict->answer == GROUP_YES;
+}
+
+/* The same, while one of the probes that only warn has failed. */
+static bool fires_on_warning(struct lint *lint, int i, struct policy_verdict *verdict)
+{
+    const struct policy_table *table = &lint->policy->table;
+    bool fires = false;
+
+    for (int probe = 0; probe < table->rules.n_probes && !fires; probe++) {
+        if (table->probe[probe].warn_only) {
+            set_probe_result(lint, probe, GROUP_FAIL);
+            fires = fires_while_healthy(lint, i, verdict);
+            set_probe_result(lint, probe, GROUP_OK);
+        }
+    }
+    return fires;
+}
+
 /* Warns of guards that would move the service too eagerly: away from a healthy active node, or back
  * to a preferred node that has only just become healthy. */
 static void check_eager_guards(struct lint *lint)
@@ -307,17 +333,15 @@ static void check_eager_guards(struct lint *lint)
         struct host_location place = {table->transition[i].file, table->transition[i].line};
         bool back = table->rules.transition[i].on == FSM_RECLAIM;
 
-        if (lint->group->node[0].fsm.state != FSM_STANDBY ||
-            lint->group->node[last].fsm.state != FSM_ACTIVE ||
-            policy_evaluate_guard(lint->policy, i, 0, &verdict, NULL) != BATON_OK ||
-            verdict.answer != GROUP_YES) {
+        if (!fires_while_healthy(lint, i, &verdict) && !fires_on_warning(lint, i, &verdict)) {
             continue;
         }
         if (!back) {
             lint_warn(
                 lint, place,
                 "this failover is requested (\"%.100s\") although the active node serves and is "
-                "healthy; wait for it to be unhealthy, such as when = active_unhealthy_for(6)",
+                "healthy, which moves nothing; write when = active_unhealthy_for(6), or for a "
+                "planned move from = \"Active\", to = \"Standby\"",
                 verdict.why);
         } else if (lint->group->node[0].priority < lint->group->node[last].priority) {
             lint_warn(

@@ -131,8 +131,8 @@ void lint_check_table(struct lint *lint)
     if (rules->status_fall == 1) {
         lint_warn(
             lint, LINT_AT_TABLE,
-            "status_fall = 1: a single failed status check makes the active node unhealthy; use 2 "
-            "or more");
+            "the setting fall = 1: a single failed status check makes the active node unhealthy; "
+            "use 2 or more");
     }
     check_floating_ip(lint);
     check_failover(lint);

@@ -14,7 +14,8 @@
 #define POLICY_HEAD                                                                                \
     "local function asks(thing) return function(node)\n"                                           \
     "  return node:exec { command = { 'ask', thing }, query = thing .. '.up' } end end\n"          \
-    "return policy { extends = false, settle = 1, resources = require('address').floating(),\n"    \
+    "settings.declare { settle = 1 } "                                                             \
+    "return policy { extends = false, resources = require('address').floating(),\n"                \
     "  health = function(node) return node.disk.ok, node.disk.detail end,\n"                       \
     "  checks = { check { name = 'fan', title = 'the fan turns', run = asks 'fan' } },\n"          \
     "  probes = { disk = probe.custom { every = 1, fall = 1, rise = 1, run = asks 'disk' },\n"

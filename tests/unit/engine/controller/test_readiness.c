@@ -224,19 +224,19 @@ TEST(builtin_checks_do_not_affect_the_digest)
 {
     uint64_t digest;
 
-    fake_load(fake_make_policy("settle = 1"));
+    fake_load(fake_make_policy(""));
     digest = policy_digest(fake_policy);
     fake_stop();
     fake_start();
     fake_checks = true;
-    create_readiness("settle = 1", false);
+    create_readiness("", false);
     ck_assert(policy_digest(fake_policy) == digest);
 }
 
 TEST(builtin_checks_return_results)
 {
     fake_checks = true;
-    create_readiness("settle = 1", false);
+    create_readiness("", false);
     readiness_run_all(readiness, 8);
     fake_run_until_idle();
     ck_assert_str_eq(find_item("servers", GROUP_NOBODY)->detail, "2 servers: server01, server02");

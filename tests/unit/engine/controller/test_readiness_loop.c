@@ -18,7 +18,8 @@ static const char *policy_lua =
     "    before_stop = function() sleep(30) end }\n"
     "local function asks(thing) return function(node)\n"
     "  return node:exec { command = { 'ask', thing }, query = thing .. '.up' } end end\n"
-    "return policy { extends = false, resources = { service }, settle = 1,\n"
+    "settings.declare { settle = 1 } "
+    "return policy { extends = false, resources = { service },\n"
     "  checks = { check { name = 'disk', title = 'the disk is there', run = asks 'disk', advice = "
     "'plug it in' },\n"
     "    check { name = 'fan', title = 'the fan turns', run = asks 'fan' } } }\n";
@@ -226,7 +227,8 @@ TEST(failed_checks_are_repeated_when_the_server_is_back)
 TEST(a_failed_check_of_the_group_is_repeated_when_a_server_is_back)
 {
     policy_lua =
-        "return policy { extends = false, settle = 1, resources = { require('resource').new {\n"
+        "settings.declare { settle = 1 } "
+        "return policy { extends = false, resources = { require('resource').new {\n"
         "    kind = 'test', name = 'service', sim_name = 'service',\n"
         "    start = { 'start' }, stop = { 'stop' }, status = { 'status' } } },\n"
         "  checks = { check { name = 'both', title = 'the standby answers', on = 'group',\n"

@@ -119,8 +119,7 @@ static const char *build_policy_text(const char *keys)
         "stop = own.stop or run, kill = own.kill, status = own.status or { 'true' } } end\n"
         "return policy {\n"
         "extends = false,\n"
-        "settle = 5,\n"
-        "status_deadline = 4,\n"
+        "\n\n"
         "%s\n",
         keys);
     for (i = 0; i < sizeof usual / sizeof usual[0]; i++) {
@@ -145,7 +144,8 @@ static const struct {
     {"probes = { smtp = probe.smtp { fall = 1 } },", "test.lua:9: ", "probe smtp: with fall = 1"},
     {"probes = { smtp = probe.smtp {},\n imap = probe.imap {} },",
      "test.lua:10: ", "probe imap: neither health nor a guard or remediation ever reads it"},
-    {"status_fall = 1,", "test.lua:6: ", "status_fall = 1"},
+    {"probes = { smtp = probe.smtp { fall = 2 } }, settings.declare { fall = 1 },",
+     "test.lua:6: ", "the setting fall = 1"},
     {"transitions = {\n{ from = 'Standby', to = 'FailingBack', when = preferred_healthy_for(0) "
      "}, " FAILOVER "},",
      "test.lua:10: ",
@@ -193,7 +193,7 @@ static const struct {
      "10: timeout: 500 looks like milliseconds, but times are in seconds, so this is about 8 "
      "minutes; write 0.5"},
     {"probes = { smtp = probe.smtp { every = 3 * 1000 } },", "9: every: 3000 looks like milli"},
-    {"\nsettle = 10000,", "10: settle: 10000 looks like milliseconds"},
+    {"\nsettings.declare { settle = 10000 },", "10: settle: 10000 looks like milliseconds"},
     {"remediation = { { run =\naction { run = run, deadline = 30000 } } },",
      "10: deadline: 30000 looks"},
     {"transitions = { { from = 'Standby', to = 'FailingOver',\nwhen = active_unhealthy_for(5000) } "
@@ -256,7 +256,7 @@ TEST(misspelt_setting_is_found)
 {
     static char config[] = "baton.xml";
     struct site_origin origin = {"9", config, 7};
-    const char *text = build_policy_text("settle = param.delay or 5,");
+    const char *text = build_policy_text("settings.declare { settle = param.delay or 5 },");
 
     params[0] = (struct world_pair){"dealy", origin.value};
     params[1] = (struct world_pair){"sudo", "true"}; /* read by the Lua library */
@@ -320,7 +320,8 @@ static const char *const fine[] = {
     /* a probe that is kept in a variable, and not always read */
     "health = function(node) local smtp = node.smtp return not node.owns_group or smtp.ok end,",
     /* long times in whole minutes or hours */
-    "probes = { smtp = probe.smtp { every = 21600, timeout = 300 } }, settle = 1800,",
+    "probes = { smtp = probe.smtp { every = 21600, timeout = 300 } }, settings.declare { settle = "
+    "1800 },",
     "transitions = { { from = 'Standby', to = 'FailingBack', when = preferred_healthy_for(18000) "
     "}, " FAILOVER "},",
     /* a fallback request, in case the first gets no answer */
@@ -385,7 +386,7 @@ TEST_EACH(the_default_policy_gets_no_warning, COUNT(elements))
 TEST(same_policy_gets_the_same_warnings)
 {
     char first[sizeof warnings];
-    const char *text = build_policy_text("status_fall = 1,\n"
+    const char *text = build_policy_text("settings.declare { fall = 1 },\n"
                                          "probes = { a = probe.smtp {}, b = probe.smtp {}, smtp = "
                                          "probe.smtp { fall = 1 } },");
 

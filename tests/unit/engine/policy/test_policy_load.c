@@ -18,23 +18,22 @@ TEST(policy_table_is_parsed)
     const struct policy_table *table;
     struct world_request request;
 
-    fake_load(
-        "local stop = action { name = 'halt', run = function() end, deadline = 3,\n"
-        "  attempts = 2, retry = 0.5 }\n"
-        "return policy {\n"
-        "  probes = { web = probe.http { path = '/x', port = 81, every = 5 },\n"
-        "    smtp = probe.smtp { timeout = 0.5, fall = 2, rise = 1, on = 'active' },\n"
-        "    far = probe.tcp { port = 99, via = 'floating' },\n"
-        "    own = probe.custom { run = function() return true end } },\n"
-        "  extends = false, status_every = 4, status_deadline = 2,\n"
-        "  remediation = { { when = function() end, run = stop, attempts = 4, within = 9,\n"
-        "    on = 'any' } },\n"
-        "  transitions = {\n"
-        "    { from = 'Standby', to = 'FailingOver', when = active_unhealthy_for(1) },\n"
-        "    { from = 'Standby', to = 'FailingBack', when = preferred_healthy_for(2) } },\n"
-        "  resources = { require('systemd').unit { 'db', stop_timeout = 7 } },\n"
-        "  fence = (function(fences) fences { stop } end)(require('fence_test').use), settle = 0, "
-        "status_fall = 1 }");
+    fake_load("local stop = action { name = 'halt', run = function() end, deadline = 3,\n"
+              "  attempts = 2, retry = 0.5 }\n"
+              "settings.declare { every = 4, status_deadline = 2 } "
+              "return policy {\n"
+              "  probes = { web = probe.http { path = '/x', port = 81, every = 5 },\n"
+              "    smtp = probe.smtp { timeout = 0.5, fall = 2, rise = 1, on = 'active' },\n"
+              "    far = probe.tcp { port = 99, via = 'floating' },\n"
+              "    own = probe.custom { run = function() return true end } },\n"
+              "  extends = false,\n"
+              "  remediation = { { when = function() end, run = stop, attempts = 4, within = 9,\n"
+              "    on = 'any' } },\n"
+              "  transitions = {\n"
+              "    { from = 'Standby', to = 'FailingOver', when = active_unhealthy_for(1) },\n"
+              "    { from = 'Standby', to = 'FailingBack', when = preferred_healthy_for(2) } },\n"
+              "  resources = { require('systemd').unit { 'db', stop_timeout = 7 } },\n"
+              "  fence = (function(fences) fences { stop } end)(require('fence_test').use) }");
     table = policy_definition(fake_policy);
     ck_assert_int_eq(table->rules.n_probes, 4);
     ck_assert_str_eq(table->rules.probe[0].name, "far");
@@ -84,7 +83,7 @@ TEST(tripwire_holds_a_connection)
 
 TEST(digest_changes_with_the_policy_text)
 {
-    static const char keys[] = "settle = 1";
+    static const char keys[] = "checks = {}";
     uint64_t digest;
 
     fake_load(fake_make_policy(keys));
@@ -96,7 +95,7 @@ TEST(digest_changes_with_the_policy_text)
     ck_assert(policy_digest(fake_policy) == digest);
     fake_stop();
     fake_start();
-    fake_load(fake_make_policy("settle = 2"));
+    fake_load(fake_make_policy("probes = {}"));
     ck_assert(policy_digest(fake_policy) != digest);
 }
 

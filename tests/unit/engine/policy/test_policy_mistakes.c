@@ -40,12 +40,13 @@ static const char correct_policy[] =
     "        end\n"
     "        return node.queue.ok\n"
     "    end,\n"
-    "    remediation = {\n"
+    "    remediation = { restore_addresses = false, mount_shares = false, restart_standbys = "
+    "false,\n"
     "        remediation.restart { attempts = 1, within = 600 },\n"
     "        { when = function(node) return node.queue.failed end,\n"
     "          run = function(node) return node:exec { command = { \"queue-flush\" } } end },\n"
     "    },\n"
-    "    transitions = {\n"
+    "    transitions = { last_resort = false,\n"
     "        { from = \"Standby\", to = \"FailingOver\", when = active_unhealthy_for(6) },\n"
     "        { from = \"Standby\", to = \"FailingBack\",\n"
     "          when = all(preferred_healthy_for(600), service_down_for(60)) },\n"
@@ -108,7 +109,6 @@ static const struct mistake {
     {"\"FailingOver\"", "\"Failover\"", 38, "Failover"},
     {"from = \"Standby\"", "from = Standby", 38, "quotes"},
     {"or is_busy", "or isbusy", 27, "did you mean is_busy"},
-    {"local commands = require \"commands\"", "", 17, "require \"commands\""},
     {"return policy", "policy", 13, "return policy"},
     {"return false,", "return False,", 28, "did you mean false"},
     /* Calls */

@@ -86,7 +86,7 @@ static const struct {
     const char *keys, *words;
 } wrong[] = {
     {"checks = 5", "checks must be a table, not a number"},
-    {"checks = { { name = 'x' } }", "item 1 is a table: make it with check { … }"},
+    {"cluster = { { name = 'x' } }", "item 1 is a table: make it with check { … }"},
     {"checks = { a = check { name = 'x', run = print } }", "undefined global variable \"print\""},
     {"checks = { check { name = 'x' } }", "check x has no run"},
     {"checks = { check { run = function() end } }", "a check must have a name"},

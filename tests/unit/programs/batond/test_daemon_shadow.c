@@ -28,13 +28,13 @@ static const char policy[] =
     "local file = require('resource').new { kind = 'test', name = 'file',\n"
     "  start = change('touch', '--'), stop = change('rm', '-f'),\n"
     "  status = function(node) return there('up-', node) and 'running' or 'stopped' end }\n"
-    "return policy { extends = false, resources = { file }, status_every = 0.2,\n"
+    "settings.declare { every = 0.2, settle = 1 } "
+    "return policy { extends = false, resources = { file },\n"
     "  probes = { ok = probe.custom { every = 0.2, fall = 2, rise = 2, run = function(node)\n"
     "    return there('ok-', node) end } },\n"
     "  health = function(node) return node.ok.ok end,\n"
     "  transitions = { { from = 'Standby', to = 'FailingOver', when = active_unhealthy_for(0.5) } "
     "},\n"
-    "  settle = 1,\n"
     "}\n";
 
 static char folder[64], out[1 << 18];

@@ -656,8 +656,9 @@ static void write_lint_policy(char *file, size_t size)
         "local odd = require('resource').new { kind = 'test', name = 'odd',\n"
         "  start = { 'true' }, stop = { 'true' },\n"
         "  status = function() return 'running' end }\n"
+        "settings.declare { fall = 1 } "
         "return policy {\n"
-        "  extends = false, resources = { odd }, status_fall = 1,\n"
+        "  extends = false, resources = { odd },\n"
         "  probes = { smtp = probe.smtp { fall = 1, every = 1, timeout = 1 } },\n"
         "}\n",
         policy);

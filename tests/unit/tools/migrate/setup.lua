@@ -96,10 +96,10 @@ local never = require("resource").new {
     status = function() return "stopped" end,
 }
 
+require("settings").declare { every = 3600 }
 return policy {
     extends = false,
     resources = { never },
-    status_every = 3600,
     init = steps,
     migrate = param.migrate and { make_marker_step "one" } or nil,
 }
