@@ -70,7 +70,7 @@ end
 
 function PowerOn:attempt_if_due(node, record)
     local state = self.nodes[node]
-    local _, _, must_wait, objection = self.list.host.other_groups_on(node)
+    local _, must_wait, objection = self.list.host.other_groups_on(node)
     state.due = state.due or now() + OFF_TIME
     local obstacle = autostart.explain_risk(self.list, node) or self:explain_refusal(record)
     local is_due = now() >= state.due

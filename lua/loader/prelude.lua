@@ -261,20 +261,24 @@ for _, name in ipairs { "read_start_record", "write_start_record", "is_start_rec
     record_host[name] = core[name]
 end
 
+local futility, housekeeping, node_report -- the modules of a status check
+
 local function load_policy()
     local policy_loader = require "policy_loader"
     local resource = require "resource"
     resource.configure { set_wait_reason = core.note, reject_result = script_values.reject_result,
-        count_invented = core.count_invented }
-    require "housekeeping"
-    require "node_report"
+        count_invented = core.count_invented, make_poll = core.make_poll }
+    futility = require "futility"
+    housekeeping = require "housekeeping"
+    node_report = require "node_report"
     require "removal"
     require "witness"
     require "json" -- A function of the policy may require it later.
     return policy_loader.load(core, function(spec)
         resources = require("assembly").complete(spec, { run_probe = run_probe_once, isolate = core.isolate,
             get_condition = core.get_condition, explain_condition = core.explain_condition,
-            get_report = core.get_report, get_boot = core.get_boot,
+            get_report = core.get_report, get_boot = core.get_boot, is_as_expected = core.is_as_expected,
+            is_switched_on_by_others = core.is_switched_on_by_others,
             record = record_host, find_module = policy_loader.find_module,
             operation_on = core.operation_on, report_sighting = core.report_sighting,
             report_recovery = core.report_recovery, report_shutdown = core.report_shutdown,
@@ -285,16 +289,17 @@ local function load_policy()
 end
 
 -- Returns the node's report for the engine. Waits.
-local function check_node(node, periodic)
-    require("futility").find_outage(resources)
-    require("housekeeping").share_power_state(resources, node)
-    local status, why = require("node_report").fetch(resources, node, periodic)
-    require("housekeeping").submit(resources, node, status, periodic)
+local function check_node(index, node)
+    local periodic = index == 2
+    futility.track_outages(resources)
+    housekeeping.share_power_state(resources, node)
+    local status, why = node_report.fetch(resources, node, periodic)
+    housekeeping.submit(resources, node, status, periodic)
     core.report_sighting(node, 0)
     if not status then
         return nil, why
     end
-    return status.runs, status.detail, status.fraction, status
+    return status.runs, status.detail, status.fraction, status, status.serial
 end
 
 core.method("condition_of", core.keep_caller(function(node, name)
@@ -384,8 +389,8 @@ return {
     end,
     request = build_probe_request,
     probe = run_lua_probe,
-    resource_status = function(index, node) return check_node(node, index == 2) end,
-    housekeeping = function(_, node) return require("housekeeping").run(resources, node) end,
+    resource_status = check_node,
+    housekeeping = function(_, node) return housekeeping.run(resources, node) end,
     resource_start = make_step "start",
     resource_stop = make_step "stop",
     resource_kill = make_step "kill",

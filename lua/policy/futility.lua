@@ -92,7 +92,7 @@ local function find_recovery_end(list, name)
 end
 
 --- Finds a requirement that fails on all nodes, or did so within the last two minutes. Also records when such an outage
---- ends, and reports that to the engine, so every health evaluation and status check calls this function.
+--- ends, and reports that to the engine, so every health evaluation calls this function.
 ---@param list ResourceList
 ---@param names? string[]  the requirements to consider (default: all)
 ---@return string? why  nil if there is no outage
@@ -117,6 +117,22 @@ function futility.find_outage(list, names)
         list.host.report_recovery(recovery)
     end
     return why, seconds
+end
+
+local nodes = group.nodes
+
+local function has_failed_probes(node)
+    return #node.failed_probes > 0
+end
+
+--- Keeps the record of outages current. Each status check calls this function.
+---@param list ResourceList
+function futility.track_outages(list)
+    if #list.required == 0 then
+        return
+    elseif next(list:get_start_record().recovery_ends) or tables.find(nodes, has_failed_probes) then
+        futility.find_outage(list)
+    end
 end
 
 local function explain_full_share(list, node)

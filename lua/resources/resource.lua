@@ -22,6 +22,7 @@ resource.DEFAULT_TIMEOUT = 300
 ---@field status_timeout? number  seconds for one status request
 ---@field set_wait_reason? fun(text: string)  records what the current task waits for, for "timed out after …"
 ---@field reject_result? fun(f: function, text: string)  raises an error at a function that has returned a wrong value
+---@field make_poll? fun(node: Node, fields: table): Poll  prepares a request of `node:exec` that is sent many times
 ---@field count_invented? fun(): integer  returns how many results of the current task the simulator has made up
 
 --- Sets fields of this module. Only the runtime calls this.

@@ -2,8 +2,11 @@
 
 local tables = require "tables"
 
--- resource.configure sets the fields `status_timeout`, `count_invented`, `reject_result` and `set_wait_reason`.
+-- resource.configure sets the fields `status_timeout`, `count_invented`, `make_poll`, `reject_result` and
+-- `set_wait_reason`.
 local resource_command = {}
+
+---@alias Poll fun(expected: string?): Result?  waits; returns nil if the command has succeeded with that output
 
 --- Sends a command that is plain data. Waits.
 ---@param r Resource

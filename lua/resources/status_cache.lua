@@ -5,8 +5,9 @@
 --- fingerprints of all groups on a server. A response with "expires" is not reused beyond that time; the node then
 --- checks only the resources that are due.
 
-local shutdown       = require "shutdown"
-local status_request = require "status_request"
+local resource_command = require "resource_command"
+local shutdown         = require "shutdown"
+local status_request   = require "status_request"
 
 local status_cache = {}
 
@@ -23,8 +24,9 @@ local UNCONFIRMED_MAX = 20 -- seconds; see shows_nothing
 ---@class CacheEntry
 ---@field answer table          the lines of each item, and `requested_at`
 ---@field watch Watch
----@field command string[]      requests the fingerprint
+---@field poll Poll             requests the fingerprint
 ---@field fingerprint? string   from just before the response
+---@field usable? string        the last fingerprint, if read_fingerprint has accepted it
 ---@field expires number
 
 local function add_word(watch, key, value)
@@ -96,10 +98,12 @@ local function make_watch(items, answer, addresses)
     return watch
 end
 
-local function make_entry(answer, watch, fingerprint)
+local function make_entry(node, timeout, answer, watch, fingerprint)
+    local request = { command = { "baton:fingerprint", table.concat(watch.words, " ") }, timeout = timeout,
+        query = "fingerprint", per_server = true }
     local seconds = math.min(watch.seconds, AGE_MAX * (1 + random()) / 2)
     return { answer = answer, watch = watch, fingerprint = fingerprint, expires = now() + seconds,
-        command = { "baton:fingerprint", table.concat(watch.words, " ") } }
+        poll = resource_command.make_poll(node, request) }
 end
 
 -- Returns the fingerprint in a response, or nil if it is useless: the node has no systemd, or a service that the cached
@@ -157,12 +161,14 @@ function status_cache.make_requester(items, addresses)
         local may_reuse = reuse_since ~= nil
         local fingerprint
         if entry and may_reuse and reuse_since < math.huge then
-            local result = node:exec { command = entry.command, timeout = timeout, query = "fingerprint",
-                per_server = true }
-            if result.unknown then
+            fingerprint = entry.usable
+            local result = entry.poll(fingerprint)
+            if result and result.unknown then
                 return nil, result
+            elseif result then
+                fingerprint = read_fingerprint(result, entry.watch)
+                entry.usable = fingerprint
             end
-            fingerprint = read_fingerprint(result, entry.watch)
         end
         if fingerprint then
             local is_unchanged = confirm_entry(entry, fingerprint) and entry.answer.requested_at > reuse_since
@@ -182,7 +188,7 @@ function status_cache.make_requester(items, addresses)
         answer.requested_at = began
         local watch = make_watch(items, answer, addresses)
         if watch then
-            entries[node] = make_entry(answer, watch, fingerprint)
+            entries[node] = make_entry(node, timeout, answer, watch, fingerprint)
         end
         return answer
     end

@@ -147,9 +147,26 @@ local function parse_answer(list, plan, node, answer, on_found)
     return statuses
 end
 
+-- Returns true if the statuses follow from the response alone, and leave nothing to examine: each resource runs, or is
+-- stopped and has no listener. What a crash means depends on the node's role.
+local function is_settled(list, plan, answer, statuses)
+    for i, r in ipairs(list) do
+        local status, port = statuses[i], statuses.ports[r.port]
+        local is_in_answer = answer[r] ~= nil or tables.contains(plan.indexes, i)
+        local has_free_port = not port or port.state == "stopped"
+        local is_stopped = status.state == "stopped" and has_free_port
+        local runs = status.state == "running" and not status.lost_processes
+        if not is_in_answer or status.crashed or not (runs or is_stopped) then
+            return false
+        end
+    end
+    return true
+end
+
 --- Returns a function that checks these resources and ports, and waits. If it gets no status, it returns nil, why, and
 --- whether the node reported that it terminated a slow check. It calls `on_found` as soon as a response shows an
---- exclusive resource or a listener. For `reuse_since`, see status_cache.make_requester.
+--- exclusive resource or a listener. For `reuse_since`, see status_cache.make_requester. A cached response may give the
+--- same table again, without a call of `on_found`, so a caller that allows reuse must not change the result.
 ---@param list Resource[]
 ---@param ports? integer[]  if given, even if empty, the request also gets the node's own status line
 ---@return fun(node: Node, reuse_since: number?, on_found: function?): CheckResult?, string?, boolean?
@@ -157,14 +174,17 @@ function status_checker.new(list, ports)
     local plan = plan_request(list, ports)
     local request_all = status_cache.make_requester(plan.items, plan.addresses)
     return function(node, reuse_since, on_found)
-        local statuses = { ports = {} }
-        local answer, result
+        local statuses, answer, result
         if #plan.items > 0 then
             answer, result = request_all(node, resource_command.status_timeout, reuse_since)
             if not answer then
                 return nil, remote.format_error(result), result.terminated
+            elseif answer.statuses then
+                return answer.statuses
             end
             statuses = parse_answer(list, plan, node, answer, on_found)
+        else
+            statuses = { ports = {} }
         end
         for i, r in ipairs(list) do
             if not statuses[i] then
@@ -178,6 +198,9 @@ function status_checker.new(list, ports)
                 infer_stopped(statuses, i)
             end
             report_found(r.exclusive and on_found, statuses[i])
+        end
+        if answer and reuse_since and is_settled(list, plan, answer, statuses) then
+            answer.statuses = statuses
         end
         return statuses
     end

@@ -1,5 +1,7 @@
 --- Does the work that follows from a node's status: Baton's files, the permit, on_gain and on_loss. The controller runs
 --- it as a task of its own, after the engine has got that status.
+---
+--- A run that neither waits nor reads the clock is not repeated until the report, or a fact that it has read, changes.
 
 local autostart  = require "autostart"
 local node_hooks = require "node_hooks"
@@ -14,6 +16,9 @@ local NOTE_EVERY = 5 -- seconds between two searches for the note of a shutdown
 
 local read_at = {} -- by node: the time of the next search
 local inbox = {}   -- by node: the `status` for the next run, and whether it was `periodic`
+for _, node in ipairs(group.nodes) do
+    inbox[node] = {}
+end
 
 local function is_idle(list, node)
     local is_target = node.state == "FailingOver" or node.state == "FailingBack"
@@ -35,8 +40,7 @@ local function read_shutdown_notes(list, node)
 end
 
 local function track_autostart(list, node)
-    local _, may_be_switched_on = list.host.other_groups_on(node) -- by another group, after a fence
-    if may_be_switched_on and not list.power_on then
+    if not list.power_on and list.host.is_switched_on_by_others(node) then
         autostart.track(list, node)
     end
 end
@@ -72,7 +76,8 @@ end
 ---@param status? NodeStatus  nil: the node has not answered
 ---@param periodic? boolean  no decision waits for the status
 function housekeeping.submit(list, node, status, periodic)
-    inbox[node] = { status = status, periodic = periodic }
+    local entry = inbox[node]
+    entry.status, entry.periodic = status, periodic
     if not status then
         node_hooks.forget(node)
     elseif list.self_fence and status.shows_watcher then

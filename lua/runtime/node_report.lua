@@ -5,7 +5,6 @@ local resource       = require "resource"
 local resource_ports = require "resource_ports"
 local status_checker = require "status_checker"
 local status_request = require "status_request"
-local tables         = require "tables"
 
 local node_report = {}
 
@@ -17,6 +16,7 @@ local NODE_LINE_EVERY = 60 -- seconds between two checks of Baton's files, if a 
 ---@field whole boolean      all resources run
 ---@field fraction number?   the share of the single-node resources that are running, from 0 to 1
 ---@field detail string
+---@field serial integer     a report with the same number differs only in `began`
 ---@field began number       when the check began
 ---@field age number?        seconds since the oldest check whose result the node has cached
 ---@field boot string?       the boot ID
@@ -27,27 +27,14 @@ local NODE_LINE_EVERY = 60 -- seconds between two checks of Baton's files, if a 
 ---@field report table?      the node's own status line; see status_request.lua
 ---@field shows_watcher boolean  `report` covers the self-fencing watcher
 
--- Returns true if every resource was last seen as the node's role demands, and none of their probes has just failed.
-local function is_as_expected(list, node)
-    for i, r in ipairs(list.judged) do
-        local state = list:get_state(node, i)
-        if r.is_required or node.state == "Active" then
-            local failing = tables.find(r.probe_names, function(name) return node[name].last == "failed" end)
-            if failing or state ~= "running" then
-                return false
-            end
-        elseif state ~= "stopped" or not node.clear then
-            return false
-        end
-    end
-    return true
-end
+local serial = 0 -- of the newest report
+local kept = {}  -- by node: a `report` that is valid for as long as the checks return the same `statuses`
 
 -- Returns the argument `reuse_since` of a status checker.
 local function choose_reuse_time(list, node, periodic)
     if not periodic then
         return nil
-    elseif is_as_expected(list, node) then
+    elseif list.host.is_as_expected(node) then
         return list.cache[node].valid_since
     end
     return math.huge
@@ -184,33 +171,31 @@ local function list_unproven_probes(list)
     return names
 end
 
-local function run_checker(list, node, old, periodic)
-    local ends = now() + resource.status_timeout
-    local function report_sighting()
-        list.host.report_sighting(node, ends - now())
+local function run_checker(list, node, old, periodic, began)
+    local on_found
+    if node.clear then
+        on_found = function() list.host.report_sighting(node, began + resource.status_timeout - now()) end
     end
     local holder = old or list
-    holder.checker = holder.checker or status_checker.new(list.judged, resource_ports.list_checked(list, old))
-    return holder.checker(node, choose_reuse_time(list, node, periodic), node.clear and report_sighting)
+    if not holder.checker then
+        holder.checker = status_checker.new(list.judged, resource_ports.list_checked(list, old))
+    end
+    return holder.checker(node, choose_reuse_time(list, node, periodic), on_found)
 end
 
---- Checks all resources, required services and ports of a node. Changes nothing there. Waits.
----@param list ResourceList
----@param node Node
----@param periodic? boolean  a routine status check that no decision waits for, so cached results may be used
----@return NodeStatus? report
----@return string? why  the error, if the node has not answered
-function node_report.fetch(list, node, periodic)
-    local began, record = now(), list:get_start_record()
-    local old = record.old[node]
-    periodic = periodic and not old
-    local statuses, why = run_checker(list, node, old, periodic)
-    if not statuses then
-        list.cache[node].node_line_at = nil -- The node may return with a new boot ID.
-        return nil, why
-    end
+-- Returns true if the same statuses would give the same report again. Only OldResources marks a resource as added.
+local function is_repeatable(list, node, report)
+    local has_changing_field = report.age or #report.unproven_probes > 0 or next(list.added[node])
+    return report.shows_watcher and not has_changing_field
+end
+
+-- Waits.
+local function build_report(list, node, statuses, old, periodic, began)
+    local record = list:get_start_record()
+    serial = serial + 1
     list.cache[node].fetched_at = statuses.requested_at
-    local report = { began = began, ports = statuses.ports, report = statuses.report, table.unpack(statuses) }
+    local report = { serial = serial, began = began, ports = statuses.ports, report = statuses.report,
+        table.unpack(statuses) }
     report.shows_watcher = statuses.report ~= nil
     if statuses.report then
         set_node_line(report, statuses.report)
@@ -227,6 +212,34 @@ function node_report.fetch(list, node, periodic)
     report.age = find_cache_age(list, statuses)
     report.has_share = #list:shares_written_by(node) > 0
     report.unproven_probes = list_unproven_probes(list)
+    return report
+end
+
+--- Checks all resources, required services and ports of a node. Changes nothing there. Waits.
+---@param list ResourceList
+---@param node Node
+---@param periodic? boolean  a routine status check that no decision waits for, so cached results may be used
+---@return NodeStatus? report
+---@return string? why  the error, if the node has not answered
+function node_report.fetch(list, node, periodic)
+    local began, record = now(), list:get_start_record()
+    local old = record.old[node]
+    periodic = periodic and not old
+    local statuses, why = run_checker(list, node, old, periodic, began)
+    local last = kept[node]
+    if last and last.statuses == statuses then
+        last.report.began = began
+        return last.report
+    end
+    kept[node] = nil
+    if not statuses then
+        list.cache[node].node_line_at = nil -- The node may return with a new boot ID.
+        return nil, why
+    end
+    local report = build_report(list, node, statuses, old, periodic, began)
+    if is_repeatable(list, node, report) then
+        kept[node] = { statuses = statuses, report = report }
+    end
     return report
 end
 

@@ -105,7 +105,8 @@ end
 ---@param node Node
 ---@return string?
 function autostart.explain_risk(list, node)
-    local name = (list:get_start_record().power[node.name] or {}).autostart
+    local saved = list:get_start_record().power[node.name]
+    local name = saved and saved.autostart
     if name == nil then
         return "it is not known whether the service would start at boot"
     elseif name then

@@ -194,14 +194,12 @@ end
 
 -- Missing files are installed at once. Files that may only be out of date wait until the servers have time.
 local function is_install_due(list, node, report, periodic)
-    if now() < files[node].install_at then
-        return false
-    elseif report.incomplete then
-        return true
-    end
     local was_reloaded = periodic and report.reloaded
     local is_outdated = not files[node].is_current or was_reloaded
-    return is_outdated and not list.host.has_busy_server()
+    if not (report.incomplete or is_outdated) or now() < files[node].install_at then
+        return false
+    end
+    return report.incomplete or not list.host.has_busy_server()
 end
 
 --- Installs what the node lacks, and brings its permit in line with its role. Logs a failure. Waits.

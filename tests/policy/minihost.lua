@@ -198,7 +198,7 @@ function minihost.new(options)
             list = env.require "assembly".complete(spec,
                 { run_probe = function() end, find_module = loader.find_module,
                     record = {}, report_recovery = function() end, probe_stub = function() end,
-                    operation_on = function() end })
+                    operation_on = function() end, is_as_expected = function() return false end })
             return list
         end), list
     end

@@ -37,7 +37,7 @@ static void start_task(void *arg)
     if (work->task == NULL) {
         controller_log(c, WORLD_WARNING, work->node, "probe", "%s", error.text);
         end_task(work);
-    } else if (policy_has_task_ended(work->task)) { /* Usually nothing is due. */
+    } else if (policy_has_task_ended(work->task)) {
         housekeeping_cancel(c, work->node);
     }
 }
@@ -46,7 +46,7 @@ void housekeeping_start(struct controller *c, int node)
 {
     struct housekeeping *work = &c->housekeeping[node];
 
-    if (work->task != NULL || c->n_slots == 0) {
+    if (work->task != NULL || c->n_slots == 0 || !policy_is_housekeeping_due(c->policy, node)) {
         return;
     }
     work->controller = c;

@@ -13,6 +13,7 @@ static int operation_on(lua_State *L)
 {
     const struct group_operation *operation = &host_get_policy(L)->group->operation;
 
+    memo_record_read(host_get_policy(L), READ_OPERATION, 0, 0);
     lua_pushstring(
         L, operation->row != NULL && operation->node == view_to_node(L, 1)
                ? decision_operation_name(operation->row->operation)
@@ -126,37 +127,62 @@ static bool defers_power_on(const struct server_member *member)
 }
 
 /* Implements other_groups_on(node): pushes the number of other groups on the node's server, whether
- * one may switch it on after a fence, whether one needs it off for now, and the objection of one to
- * any power-on. [-0, +(3|4)] MAY_THROW */
+ * one needs it off for now, and the objection of one to
+ * any power-on. [-0, +(2|3)] MAY_THROW */
 static int other_groups_on(lua_State *L)
 {
     const struct server_member *own = policy_get_member(host_get_policy(L), check_node(L, 1));
     const struct server_member *m =
         own != NULL && own->server != NULL ? own->server->members : NULL;
     const struct server_member *objector = NULL;
-    bool switches_on = false, defers = false;
+    bool defers = false;
     int count = 0;
 
     for (; m != NULL; m = m->next) {
         if (m != own) {
             count++;
-            switches_on = switches_on || m->switches_on;
             defers = defers || defers_power_on(m);
             objector = m->keep_off[0] != '\0' ? m : objector;
         }
     }
+    memo_mark_uncacheable(host_get_policy(L));
     lua_pushinteger(L, count);
-    lua_pushboolean(L, switches_on);
     lua_pushboolean(L, defers);
     if (objector != NULL) {
         lua_pushfstring(L, "group %s: %s", objector->group->name, objector->keep_off);
     }
-    return objector != NULL ? 4 : 3;
+    return objector != NULL ? 3 : 2;
+}
+
+bool evidence_is_switched_on_by_others(const struct policy *policy, int node)
+{
+    const struct server_member *own = policy_get_member(policy, node);
+
+    if (own == NULL || own->server == NULL) {
+        return false;
+    }
+    for (const struct server_member *m = own->server->members; m != NULL; m = m->next) {
+        if (m != own && m->switches_on) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Implements is_switched_on_by_others(node). [-0, +1] MAY_THROW */
+static int is_switched_on_by_others(lua_State *L)
+{
+    int node = check_node(L, 1);
+
+    memo_record_read(host_get_policy(L), READ_SWITCHED_ON, node, 0);
+    lua_pushboolean(L, evidence_is_switched_on_by_others(host_get_policy(L), node));
+    return 1;
 }
 
 /* Implements has_busy_server(). [-0, +1] */
 static int has_busy_server(lua_State *L)
 {
+    memo_mark_uncacheable(host_get_policy(L));
     lua_pushboolean(L, policy_has_busy_server(host_get_policy(L)));
     return 1;
 }
@@ -211,6 +237,38 @@ static int get_report(lua_State *L)
     return 3;
 }
 
+static bool is_resource_as_expected(const struct group *g, const struct group_node *n, int resource)
+{
+    enum group_resource_state state = n->status.resource[resource].status.state;
+    uint32_t probes = g->rules.resource[resource].probes;
+
+    if (resource < g->rules.n_resources && n->fsm.state != FSM_ACTIVE) {
+        return state == GROUP_RESOURCE_STOPPED && group_node_is_clear(n);
+    }
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        if ((probes >> i & 1) != 0 && n->health.probe[i].last == GROUP_FAIL) {
+            return false;
+        }
+    }
+    return state == GROUP_RESOURCE_RUNNING;
+}
+
+/* Implements is_as_expected(node): whether every resource was last seen as the node's role demands,
+ * and none of their probes has just failed. [-0, +1] MAY_THROW */
+static int is_as_expected(lua_State *L)
+{
+    const struct group *g = host_get_policy(L)->group;
+    const struct group_node *n = &g->node[check_node(L, 1)];
+    bool all = true;
+
+    for (int i = 0; all && i < group_count_judged(&g->rules); i++) {
+        all = is_resource_as_expected(g, n, i);
+    }
+    memo_mark_uncacheable(host_get_policy(L));
+    lua_pushboolean(L, all);
+    return 1;
+}
+
 /* Implements get_boot(node): pushes the last known boot ID, or nil. [-0, +1] MAY_THROW */
 static int get_boot(lua_State *L)
 {
@@ -230,6 +288,8 @@ void evidence_register_functions(lua_State *L)
         {"explain_condition", explain_condition},
         {"get_report", get_report},
         {"get_boot", get_boot},
+        {"is_as_expected", is_as_expected},
+        {"is_switched_on_by_others", is_switched_on_by_others},
         {"report_sighting", report_sighting},
         {"report_recovery", report_recovery},
         {"report_shutdown", report_shutdown},

@@ -174,8 +174,10 @@ enum host_read_kind {  /* a field that a policy can read; from READ_STATUS on, a
     READ_WITNESSED_AGE,
     READ_CONDITIONS, /* the states and conditions of the node's resources */
     READ_REQUESTED_MOVE,
-    READ_FAILED, /* the set of the node's failed probes */
-    READ_STATUS, /* the probe's status, and whether the probe is inactive */
+    READ_OPERATION,
+    READ_SWITCHED_ON, /* see evidence_is_switched_on_by_others */
+    READ_FAILED,      /* the set of the node's failed probes */
+    READ_STATUS,      /* the probe's status, and whether the probe is inactive */
     READ_LATENCY,
     READ_VALUE,
     READ_DETAIL,
@@ -206,6 +208,12 @@ struct host_memo { /* cached result of one health, guard or `when` function on o
     struct host_read *read;
     struct policy_verdict verdict;
     bool failed; /* the function raised an error, and `verdict` is the substitute */
+};
+
+struct host_report {    /* the last report of a node */
+    lua_Integer serial; /* see NodeStatus in node_report.lua */
+    void *parsed;       /* the used part of its struct group_status; NULL: there is none yet */
+    struct host_memo housekeeping; /* valid while housekeeping has nothing to do for this report */
 };
 
 enum host_verdict {
@@ -306,10 +314,11 @@ struct policy {
     struct host_error *error[HOST_ACCOUNTS]; /* NULL: the account has never had an error */
     uint64_t resume_timer;                   /* timer that resumes the paused Lua tasks; 0: none */
     struct host_read_log read_log;
-    struct host_memo *memo;   /* cached result of each health, guard and `when` function per node */
-    uint64_t memo_generation; /* incrementing this invalidates all cached policy results */
-    uint32_t pure_probes;     /* bit mask of the probes that change no Lua state */
-    bool only_ports;          /* for lint: a status check said "stopped" after testing only ports */
+    struct host_memo *memo; /* cached result of each health, guard and `when` function per node */
+    struct host_report *report; /* one for each node */
+    uint64_t memo_generation;   /* incrementing this invalidates all cached policy results */
+    uint32_t pure_probes;       /* bit mask of the probes that change no Lua state */
+    bool only_ports; /* for lint: a status check said "stopped" after testing only ports */
 
     /* State for lint.c. */
     bool no_result;               /* the last policy function returned no value, not even nil */
@@ -597,14 +606,17 @@ bool table_has_metatable(lua_State *L, int index, int meta_ref);
 /* Copies the list `resources` of the policy table at `index` into C. [-0, +0] MAY_THROW */
 void resources_read(lua_State *L, int index);
 /* Parses the Lua table at `index`, the result of a status check of all resources. Returns false if
- * the value is not a table. Allocates no Lua memory. [-0, +0] */
-bool resources_parse_status(lua_State *L, int index, struct group_status *status);
+ * the value is not a table. The next value is its serial number. Allocates no Lua memory. [-0, +0]
+ */
+bool resources_parse_status(lua_State *L, int index, int node, struct group_status *status);
 
 /* Adds the C functions that start_record.lua needs to the top Lua table. [-0, +0] MAY_THROW */
 void start_record_register_functions(lua_State *L);
 
 /* The same for the functions of evidence.c. */
 void evidence_register_functions(lua_State *L);
+/* Returns true if another group may switch the node's server on after a fence. */
+bool evidence_is_switched_on_by_others(const struct policy *policy, int node);
 
 /* ---- setup.c ------------------------------------------------------------------------------ */
 

@@ -53,8 +53,9 @@ static uint64_t probe_field_value(const struct group *group, const struct host_r
     }
 }
 
-static uint64_t field_value(const struct group *group, const struct host_read *read)
+static uint64_t field_value(const struct policy *policy, const struct host_read *read)
 {
+    const struct group *group = policy->group;
     const struct group_node *node = &group->node[read->node];
 
     switch ((enum host_read_kind)read->what) {
@@ -97,6 +98,11 @@ static uint64_t field_value(const struct group *group, const struct host_read *r
                        group_alert_requests_move(group, read->node, FSM_RECLAIM)
                    ? text_hash(TEXT_HASH, group->alerts.why)
                    : 0;
+    case READ_OPERATION:
+        return (uint64_t)(uintptr_t)group->operation.row * GROUP_NODES_MAX +
+               (uint64_t)group->operation.node;
+    case READ_SWITCHED_ON:
+        return evidence_is_switched_on_by_others(policy, read->node);
     case READ_CONDITIONS:
         return node->status.version;
     case READ_FAILED:
@@ -139,7 +145,7 @@ void memo_record_read(struct policy *policy, enum host_read_kind what, int node,
         read_log->cacheable = false;
         return;
     }
-    read.value = field_value(policy->group, &read);
+    read.value = field_value(policy, &read);
     read_log->read[read_log->count++] = read;
 }
 
@@ -156,6 +162,7 @@ void memo_init(struct policy *policy)
 
     policy->memo =
         memory_calloc((size_t)verdicts * (size_t)policy->site->n_nodes, sizeof policy->memo[0]);
+    policy->report = memory_calloc((size_t)policy->site->n_nodes, sizeof policy->report[0]);
 }
 
 void memo_fini(struct policy *policy)
@@ -165,6 +172,11 @@ void memo_fini(struct policy *policy)
     for (int i = 0; policy->memo != NULL && i < verdicts * policy->site->n_nodes; i++) {
         memory_free(policy->memo[i].read);
     }
+    for (int i = 0; policy->report != NULL && i < policy->site->n_nodes; i++) {
+        memory_free(policy->report[i].parsed);
+        memory_free(policy->report[i].housekeeping.read);
+    }
+    memory_free(policy->report);
     memory_free(policy->memo);
 }
 
@@ -188,17 +200,30 @@ struct host_memo *memo_find(struct policy *policy, enum host_verdict verdict, in
     return &policy->memo[row * policy->site->n_nodes + node];
 }
 
-bool memo_get_verdict(
-    const struct policy *policy, const struct host_memo *memo, struct policy_verdict *verdict)
+static bool is_valid(const struct policy *policy, const struct host_memo *memo)
 {
     if (!memo->valid || memo->generation != policy->memo_generation ||
         policy->group->now_ms >= memo->until_ms) {
         return false;
     }
     for (int i = 0; i < memo->count; i++) {
-        if (field_value(policy->group, &memo->read[i]) != memo->read[i].value) {
+        if (field_value(policy, &memo->read[i]) != memo->read[i].value) {
             return false;
         }
+    }
+    return true;
+}
+
+bool policy_is_housekeeping_due(const struct policy *policy, int node)
+{
+    return !is_valid(policy, &policy->report[node].housekeeping);
+}
+
+bool memo_get_verdict(
+    const struct policy *policy, const struct host_memo *memo, struct policy_verdict *verdict)
+{
+    if (!is_valid(policy, memo)) {
+        return false;
     }
     /* This is the hot path, so copy only the used part of the `why` buffer. */
     verdict->answer = memo->verdict.answer;

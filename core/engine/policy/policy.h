@@ -319,6 +319,9 @@ void policy_add_evidence(const struct policy *policy, struct group_event *event)
 void policy_cancel_task(struct policy_task *task);
 /* Returns true if the task has ended, and only its callback is outstanding. */
 bool policy_has_task_ended(const struct policy_task *task);
+/* Returns false if the node's last POLICY_HOUSEKEEPING had nothing to do, and neither the report
+ * nor a fact that it read has changed since. */
+bool policy_is_housekeeping_due(const struct policy *policy, int node);
 
 /* Records the result of a command on `node`. The commands of scripts are recorded already. */
 void policy_record_answer(struct policy *policy, int node, const struct world_result *result);

@@ -1,4 +1,5 @@
 /* Copies a policy's resources, and the result of a status check, from Lua into C. */
+#include "base/memory.h"
 #include "base/text.h"
 #include "engine/policy/host.h"
 
@@ -189,11 +190,8 @@ static void read_node_field(lua_State *L, const char *key, struct group_status *
     }
 }
 
-bool resources_parse_status(lua_State *L, int index, struct group_status *status)
+static void read_report(lua_State *L, int index, struct group_status *status)
 {
-    if (lua_type(L, index) != LUA_TTABLE || !lua_checkstack(L, 3)) {
-        return false;
-    }
     memset(status, 0, offsetof(struct group_status, resource));
     for (lua_pushnil(L); lua_next(L, index); lua_pop(L, 1)) {
         if (lua_type(L, -2) == LUA_TSTRING) {
@@ -205,5 +203,26 @@ bool resources_parse_status(lua_State *L, int index, struct group_status *status
         read_resource_report(L, &status->resource[i]);
         lua_pop(L, 1);
     }
+}
+
+bool resources_parse_status(lua_State *L, int index, int node, struct group_status *status)
+{
+    struct policy *policy = host_get_policy(L);
+    struct host_report *last = &policy->report[node];
+    size_t count = (size_t)group_count_judged(&policy->table.rules);
+    size_t size = offsetof(struct group_status, resource) + count * sizeof status->resource[0];
+    lua_Integer serial = lua_tointeger(L, index + 1);
+
+    if (lua_type(L, index) != LUA_TTABLE || !lua_checkstack(L, 3)) {
+        return false;
+    }
+    if (last->parsed != NULL && last->serial == serial) {
+        memcpy(status, last->parsed, size);
+        return true;
+    }
+    read_report(L, index, status);
+    last->serial = serial;
+    last->parsed = memcpy(memory_resize(last->parsed, size), status, size);
+    last->housekeeping.valid = false;
     return true;
 }

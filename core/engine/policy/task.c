@@ -224,7 +224,9 @@ static void read_results(
         return;
     }
     if (root->text[0] == '\0' && root->nresults > 1 && lua_type(co, first + 1) == LUA_TSTRING) {
-        snprintf(root->text, sizeof root->text, "%s", lua_tostring(co, first + 1));
+        const char *detail = lua_tostring(co, first + 1);
+
+        strncat(root->text, detail, sizeof root->text - 1);
     }
     if (root->nresults > 2 && lua_type(co, first + 2) == LUA_TNUMBER) {
         result->value = lua_tonumber(co, first + 2);
@@ -234,8 +236,8 @@ static void read_results(
         memory_replace_string(&more, lua_tostring(co, first + 2));
         result->more = more;
     }
-    if (root->entry == POLICY_STATUS && root->nresults > 3 &&
-        resources_parse_status(co, first + 3, status)) {
+    if (root->entry == POLICY_STATUS && root->nresults > 4 &&
+        resources_parse_status(co, first + 3, root->node, status)) {
         result->status = status;
     }
     if (root->text[0] == '\0') {
@@ -559,6 +561,20 @@ static int entry_account(enum policy_entry entry, int index)
     }
 }
 
+/* Begins housekeeping, and records what it has read if it ends without a request. */
+static void begin_housekeeping(struct policy_task *task)
+{
+    static const struct policy_verdict idle = {.again_ms = GROUP_NEVER_MS};
+    struct policy *policy = task->policy;
+
+    memo_begin_recording(policy);
+    run_ready_tasks(task);
+    if (!task->ended || task->failed) {
+        memo_mark_uncacheable(policy);
+    }
+    memo_store_verdict(policy, &policy->report[task->node].housekeeping, &idle);
+}
+
 struct policy_task *policy_start_check(
     struct policy *policy, enum policy_entry entry, int index, int node, int64_t deadline_ms,
     struct server_turn *turn, policy_done_fn *done, void *arg, struct baton_error *error)
@@ -596,7 +612,11 @@ struct policy_task *policy_start_check(
     task->is_operation = changes_servers(entry) && entry < POLICY_CHECK;
     task_set_timeout(task, start.span_ms);
     task_enqueue(task);
-    run_ready_tasks(task);
+    if (entry == POLICY_HOUSEKEEPING) {
+        begin_housekeeping(task);
+    } else {
+        run_ready_tasks(task);
+    }
     if (task->ended) {
         start_timer(task, 0, on_finish_timer);
     }

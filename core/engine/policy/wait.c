@@ -59,6 +59,45 @@ static int core_wait(lua_State *L)
     return lua_yieldk(L, 0, 0, continue_wait);
 }
 
+static int continue_poll(lua_State *L, int status, lua_KContext context)
+{
+    struct policy_task *task = host_get_policy(L)->current;
+    const struct world_result *result = task->result;
+    size_t len;
+    const char *expected = lua_tolstring(L, 1, &len);
+
+    if (expected != NULL && result->outcome == WORLD_OK && result->out_len == len &&
+        memcmp(result->out, expected, len) == 0) {
+        task->result = NULL;
+        return 0;
+    }
+    return continue_wait(L, status, context);
+}
+
+/* Implements a Poll of resource_command.lua. The third upvalue is its request, whose strings and
+ * arrays the other two keep alive. MAY_THROW, yields */
+static int send_poll(lua_State *L)
+{
+    struct policy_task *task = require_yieldable_task(L, "exec");
+
+    lua_settop(L, 1);
+    limits_charge(L, HOST_TASK_COST);
+    task_start_request(task, lua_touserdata(L, lua_upvalueindex(3)));
+    return lua_yieldk(L, 0, 0, continue_poll);
+}
+
+/* Implements core.make_poll(node, fields). The fields must not change afterwards. MAY_THROW */
+static int core_make_poll(lua_State *L)
+{
+    struct world_request request;
+
+    lua_settop(L, 2);
+    request_read(L, WORLD_EXEC, view_to_node(L, 1), &request);
+    memcpy(lua_newuserdatauv(L, sizeof request, 0), &request, sizeof request);
+    lua_pushcclosure(L, send_poll, 3);
+    return 1;
+}
+
 /* Probes and remediations must leave some coroutines to the runtime. */
 static void check_task_limit(lua_State *L, const struct policy *policy, int wanted)
 {
@@ -239,8 +278,13 @@ bool wait_is_rethrowing(lua_State *L, lua_CFunction function)
 void wait_register_functions(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        {"wait", core_wait},       {"parallel", core_parallel}, {"deadline", core_deadline},
-        {"isolate", core_isolate}, {"note", core_note},         {NULL, NULL},
+        {"wait", core_wait},
+        {"parallel", core_parallel},
+        {"deadline", core_deadline},
+        {"isolate", core_isolate},
+        {"note", core_note},
+        {"make_poll", core_make_poll},
+        {NULL, NULL},
     };
 
     luaL_setfuncs(L, functions, 0);
