@@ -1,0 +1,37 @@
+#!/bin/bash
+# A policy that recovers from less than the default one is not called good. batond refuses what `policy check` refuses.
+# shellcheck source=tests/scenario/cases/common
+. "$(dirname "$0")/common"
+batond=${baton%/tools/*}/core/programs/batond/batond
+
+slow='transitions = { failover = { when = active_unhealthy_for "9h" }, last_resort = false }'
+for own in '' 'resources = { require("systemd").unit { "db", port = 5432 } },'; do
+    configure - <<<"return policy { $own $slow }"
+    check_policy >output
+    if grep 'warning: if the server dies' output; then
+        fail "without a fence, the default policy leaves the service down too"
+    fi
+    sed -i 's,<gateway ,<fence kind="hook"/>&,' baton.xml
+    check_policy >output
+    grep -q 'warning: if the server dies, the service stays down' output || fail "no warning: $(cat output)"
+    grep -q 'lua: loads, but leaves the service down' output || fail "wrong verdict: $(cat output)"
+done
+
+# Only the settings of the second group lead to the mistake.
+configure - <<'END'
+require("settings").declare { wrong = false }
+return policy { health = function() return set.wrong and "yes" end }
+END
+second=$(sed -n '/<group/,/<\/group/p' baton.xml |
+    sed 's/"db"/"web"/; s/0\.100/0.101/; s,</policy>,<set name="wrong" value="true"/>&,')
+sed -i '/<\/baton>/d' baton.xml
+echo "$second<state directory='$work'/><control socket='$work/socket'/><api enabled='false'/></baton>" >>baton.xml
+sed -i 's/10\.9\.0\./127.9.0./' baton.xml
+refuses() {
+    timeout 20 "$@" --config baton.xml >output 2>&1
+    [ $? -eq 1 ] || fail "$* does not refuse the policy: $(cat output)"
+    grep -q 'health must return' output || fail "$*: $(cat output)"
+}
+refuses "$baton" policy check policy.lua --group web
+refuses "$batond" --check
+refuses "$batond"
