@@ -102,6 +102,8 @@ local function build_share_request(p, node)
     local path = p.path or core.site.share
     if not path then
         error("probe.share needs the option path = \"…\", or a share in the configuration", 0)
+    elseif p.mounted ~= nil and type(p.mounted) ~= "boolean" then
+        error("probe.share: mounted must be true or false, not a " .. type(p.mounted), 0)
     end
     if remote.is_windows(node) then
         local request = require("windows").share_request(path, p.timeout or 1)

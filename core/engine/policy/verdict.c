@@ -198,7 +198,6 @@ static enum baton_err compute_verdict(
     enum baton_err err;
     lua_State *co;
 
-    policy->wrong_result = false;
     err = call_function(policy, ref, node, error);
     co = policy->verdict_co;
     if (err != BATON_OK) {
@@ -367,6 +366,7 @@ static bool call_with_fallback(
     *verdict = (struct policy_verdict){.again_ms = GROUP_NEVER_MS};
     if (errors_retry_ms(policy, f->account, node) == 0) {
         policy->limits.account = f->account;
+        policy->wrong_result = false; /* Only here: the fallback must not hide the mistake. */
         if (f->evaluate(policy, f->ref, node, verdict, &error) == BATON_OK) {
             errors_record(policy, f->account, node, NULL);
             return true;

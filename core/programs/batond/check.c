@@ -143,6 +143,17 @@ static enum baton_err load_policy(
                                                                 : err;
 }
 
+/* Loading a policy twice delays the start of many groups. A shipped policy has no mistakes, and the
+ * start of its group reports a wrong setting. A pool starts its groups only later. */
+static bool needs_early_check(const struct config *config, const struct config_group *group)
+{
+    char *shipped = config_shipped_path("policies/");
+    bool is_shipped = strncmp(group->policy_file, shipped, strlen(shipped)) == 0;
+
+    free(shipped);
+    return !is_shipped || config->pool != NULL || find_local_node(group) != NULL;
+}
+
 enum baton_err check_policy_files(const struct config *config, struct baton_error *error)
 {
     struct loader_cache cache = {0};
@@ -154,7 +165,7 @@ enum baton_err check_policy_files(const struct config *config, struct baton_erro
         struct policy *policy = NULL;
         struct site site;
 
-        if (group->enabled) {
+        if (group->enabled && needs_early_check(config, group)) {
             err = load_policy(&check, group, &site, &policy, error);
             policy_free(policy);
         }

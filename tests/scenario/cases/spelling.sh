@@ -21,7 +21,7 @@ resource() { use_xml '' '' "$1" default.lua && play; }
 windows_resource() { use_xml '' '' "$1" default.lua windows && play; }
 lua() { RESOURCES='<unit name="db" port="1"/>' configure - <<<"return policy { $1 }" && play "${2:-}"; }
 probe() { lua "probes = { own = $1 }"; }
-guard() { lua "health = $1 and nil"; }
+evaluate() { configure - <<<"local _ = $1 return policy {}" && play; }
 call() { lua "probes = { own = probe.custom { run = function(node) $1 return true end } }" 'ends(5)'; }
 scenario() { configure_database linux && play "$1"; }
 # shellcheck disable=SC2086  # words
@@ -69,8 +69,8 @@ lua remediation = { restart = { within = "@", deadline = "@" }, restore_addresse
 lua remediation = { own = { run = function() end, within = "@", deadline = "@" } }
 lua remediation = { own = { run = action { name = "own", run = function() end, deadline = "@", retry = "@" } } }
 lua checks = { check { name = "own", timeout = "@", run = function() return true end } }
-guard all(active_unhealthy_for "@", witness_delay "@", service_down_for "@", preferred_healthy_for "@")
-guard within_hours { from = "01:00", to = "02:00", utc_offset = "-@" }
+evaluate all(active_unhealthy_for "@", witness_delay "@", service_down_for "@", preferred_healthy_for "@")
+evaluate within_hours { from = "01:00", to = "02:00", utc_offset = "-@" }
 call sleep "@"
 call deadline("@", now)
 call retry { pause = "@", run = now }
@@ -145,8 +145,8 @@ reads licence_days 48h 2
 for pair in 90=90 90s=90 10m=600 10min=600 1.5h=5400 1h30m=5400 2d=172800 2000ms=2 \
     m= 1m30= 1.s= 1..2s= 10M= '10 m=' 1w= =; do
     text=${pair%=*} seconds=${pair#*=}
-    guard "assert(require('duration').parse '$text' == ${seconds:-nil})" || fail "Lua misreads '$text'"
-    guard "assert(tonumber(select(2, pcall(function() return probe.ping { every = '$text' }.every end)), nil)
+    evaluate "assert(require('duration').parse '$text' == ${seconds:-nil})" || fail "Lua misreads '$text'"
+    evaluate "assert(tonumber(select(2, pcall(function() return probe.ping { every = '$text' }.every end)), nil)
         == ${seconds:-nil})" || fail "C misreads '$text': $(cat output)"
     parsed=$(sh -c '. "$1" && parse_duration "$2"' sh "$root/hooks/lib/common.sh" "$text")
     [ "$parsed" = "$seconds" ] || fail "the hooks misread '$text'"

@@ -69,7 +69,7 @@ static const struct {
     {"colour", "red", "this policy has no such setting; there are: alerts, "},
     {"standby", "cols", "not \"cols\"; did you mean \"cold\"?"},
     {"failback", "flase", "not \"flase\"; did you mean \"false\"?"},
-    {"every", "2s", "not \"2s\""},
+    {"every", "2x", "not \"2x\""},
     {"restarts", "0.5", "expected a whole number, not \"0.5\""},
     {"smtp_port", "70000", "at most 65535"},
 };
