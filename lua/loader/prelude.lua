@@ -31,6 +31,7 @@ script_values.bind(core)
 local function to_exec_request(fields, node)
     if type(fields) == "table" and not getmetatable(fields) and type(fields.command) == "string" then
         fields = require("tables").merge({}, fields)
+        fields.summary = fields.summary or fields.command
         fields.command = script_values.to_arguments(fields.command, node or fields.node)
     end
     return fields

@@ -66,6 +66,9 @@ local function build_command_request(p, node, command)
     if p.where ~= "controller" then
         request.node = node.name
     end
+    if type(command) == "string" then
+        request.summary = command
+    end
     request.command = script_values.to_arguments(command, request.node)
     return request
 end

@@ -49,6 +49,11 @@ end
 local MYSQL_PORT = 3306
 local MYSQL = script_file "probe/mysql.sh"
 
+-- Tells the simulator about a service, with a dummy action.
+local function declare_effect(service, verb)
+    action { name = verb, effect = service .. "." .. verb, run = function() end }
+end
+
 local function make_command_probe(r, set)
     local fields = { query = r.sim_name .. ".works", timeout = set.check_timeout }
     if r.check then
@@ -213,11 +218,13 @@ local function add_required_resource(list, name, r, set)
         list.services[probe_name] = r
         table.insert(list.own, probe_name)
         table.insert(list.required, probe_name)
+        if p.port and not p.host then
+            declare_effect(r.sim_name, "listen:" .. p.port)
+        end
     end
     list.other_ports[r.port or 0] = true
-    for _, verb in ipairs { "start", "stop" } do -- These dummy actions declare the service to the simulator.
-        action { name = verb, effect = r.sim_name .. "." .. verb, run = function() end }
-    end
+    declare_effect(r.sim_name, "start")
+    declare_effect(r.sim_name, "stop")
 end
 
 local function add_required_probe(list, name, p, set)
@@ -229,7 +236,8 @@ local function add_required_probe(list, name, p, set)
     if p.port and not p.host then -- The port belongs to a service that Baton does not manage.
         list.other_ports[p.port] = true
         table.insert(list.own, name)
-        action { name = "stop", effect = ("service:%s.stop"):format(name), run = function() end }
+        declare_effect("service:" .. name, "stop")
+        declare_effect("service:" .. name, "listen:" .. p.port)
     end
     list.probes[name] = p
     table.insert(list.required, name)
@@ -301,6 +309,9 @@ function probe_list.fill(list, spec)
     add_resource_probes(list, probes, set)
     add_requirement_probes(list, tables.merge(configured, spec.requires), set)
     for _, r in ipairs(list) do
+        if r.disk then
+            declare_effect(r.sim_name, "mount")
+        end
         if r.make_requirements then
             add_requirement_probes(list, r.make_requirements(list), set)
         end

@@ -47,6 +47,17 @@ function powershell.request(script, ...)
     return { command = { "powershell.exe", "-Command", text }, share = on_share }
 end
 
+--- Like powershell.request, for a long script that a dry run shows as the one line `summary`.
+---@param summary string
+---@param script string
+---@param ... string|number
+---@return { command: string[], share: boolean?, summary: string }
+function powershell.summarize(summary, script, ...)
+    local request = powershell.request(script, ...)
+    request.summary = summary
+    return request
+end
+
 --- Runs a script on a node. Waits for the node.
 ---@param node Node
 ---@param fields table  other fields of the request: timeout, effect, query, input, env, secrets

@@ -22,10 +22,11 @@ end
 ---@param lines { start: string, stop: string, status: string, kill?: string }
 ---@return table<string, Command>
 function windows_commands.make_commands(lines)
+    local kill = lines.kill or lines.stop
     return {
-        start = powershell.request(START, lines.start, lines.status),
-        stop = powershell.request(STOP, lines.stop, lines.status),
-        kill = powershell.request(STOP, lines.kill or lines.stop, lines.status),
+        start = powershell.summarize(lines.start, START, lines.start, lines.status),
+        stop = powershell.summarize(lines.stop, STOP, lines.stop, lines.status),
+        kill = powershell.summarize(kill, STOP, kill, lines.status),
         status = powershell.request(STATUS, lines.status),
     }
 end

@@ -31,7 +31,7 @@ local INIT_START = script_file "commands/init_start.sh" .. "\n" .. GRANT .. STAR
 local START_GRACE = 30 -- seconds; a daemon may write its pid file after the start command has ended
 
 local function summarize(line, command)
-    return { command = command, summary = not line:find "\n" and line or nil }
+    return { command = command, summary = line }
 end
 
 local function make_scripts(unit, lines)
@@ -97,7 +97,7 @@ function commands.new(options)
     return resource.new({
         kind = "commands", name = name, system = "linux", unit = options.init, start_grace = START_GRACE,
         start = summarize(lines.start, scripts.start), stop = summarize(lines.stop, scripts.stop),
-        kill = scripts.kill, status = scripts.status,
+        kill = summarize(lines.kill, scripts.kill), status = scripts.status,
     }, options)
 end
 commands.new = require("origin").track("commands.new", commands.new)

@@ -24,8 +24,10 @@ function iis.pool(options)
     return resource.new({
         kind = "iis-pool", name = "pool " .. name, system = "windows", sim_name = "service:pool-" .. name,
         exclusive = false, shared_port = true,
-        start = powershell.request(START, name), stop = powershell.request(STOP, name),
-        recycle = powershell.request(RECYCLE, name), status = powershell.request(STATUS, name),
+        start = powershell.summarize("Start-WebAppPool " .. name, START, name),
+        stop = powershell.summarize("Stop-WebAppPool " .. name, STOP, name),
+        recycle = powershell.summarize("Restart-WebAppPool " .. name, RECYCLE, name),
+        status = powershell.request(STATUS, name),
     }, options)
 end
 iis.pool = require("origin").track("iis.pool", iis.pool)

@@ -10,6 +10,8 @@ local resource   = require "resource"
 
 local nlb = {}
 
+local INVOKE = "Invoke-CimMethod MicrosoftNLB_Node -MethodName " -- what a dry run shows of the scripts
+
 local NODE = script_file "nlb/clusters.ps1" .. "\n" .. script_file "nlb/node.ps1" .. "\n"
 local STATUS = NODE .. script_file "nlb/status.ps1"
 local START = NODE .. script_file "nlb/start.ps1"
@@ -72,7 +74,8 @@ end
 -- Drains the NLB node for at most `seconds`. The following stop ends the remaining connections.
 local function drain_connections(r, node, interface, seconds)
     local ends = now() + seconds
-    local result = powershell.run(node, { timeout = seconds, effect = "address.delete" }, DRAIN, interface)
+    local fields = { timeout = seconds, effect = "address.delete", summary = INVOKE .. "DrainStop" }
+    local result = powershell.run(node, fields, DRAIN, interface)
     while result.ok and now() < ends and resource.status(r, node) == "stopping" do
         sleep(math.max(math.min(1, ends - now()), 0.01))
     end
@@ -100,16 +103,17 @@ end
 function nlb.node(options)
     options = options or {}
     local interface, drain_s = options.interface or ONLY_INTERFACE, read_drain(options.drain or 0)
-    local function make_request(script, effect)
+    local function make_request(script, effect, method)
         local request = powershell.request(script, interface)
         request.effect = effect
+        request.summary = method and INVOKE .. method
         return request
     end
     local r
     r = resource.new({
         kind = "nlb", name = "NLB node", system = "windows", sim_name = "address", address = true, stops_first = true,
         status_is_proof = true,
-        start = make_request(START, "address.add"), stop = make_request(STOP, "address.delete"),
+        start = make_request(START, "address.add", "Start"), stop = make_request(STOP, "address.delete", "Stop"),
         status = make_request(STATUS), autostart = make_request(AUTOSTART), interface = interface,
         before_stop = drain_s > 0 and function(node)
             if node.state == "Active" then -- A failover from an unhealthy node does not drain.

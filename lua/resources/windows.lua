@@ -48,15 +48,17 @@ local ADDRESS_STATUS = FIND_ADDRESS .. script_file "windows_address/status.ps1"
 ---@return Resource
 function windows.address(entry)
     local sim_name = #group.addresses > 1 and "address:" .. entry.ip or "address"
-    local function make_address_request(script, verb)
+    local function make_address_request(script, verb, cmdlet)
         local request = powershell.request(script, entry.ip, entry.interface, entry.cidr:match "%d+$")
         request.effect = verb and sim_name .. "." .. verb
+        request.summary = cmdlet and cmdlet .. " " .. entry.ip
         return request
     end
     return resource.new {
         kind = "address", name = entry.ip, system = "windows", sim_name = sim_name, address = true,
         status_is_proof = true, status = make_address_request(ADDRESS_STATUS),
-        start = make_address_request(ADDRESS_START, "add"), stop = make_address_request(ADDRESS_STOP, "delete"),
+        start = make_address_request(ADDRESS_START, "add", "New-NetIPAddress"),
+        stop = make_address_request(ADDRESS_STOP, "delete", "Remove-NetIPAddress"),
         checks = { {
             name = "interface", title = "the interface can take the floating address",
             run = function(node)
@@ -143,8 +145,10 @@ function windows.service(options)
     return resource.new({
         kind = "service", name = name, system = "windows",
         status_is_proof = true,
-        start = powershell.request(START, name), stop = powershell.request(STOP, name),
-        kill = powershell.request(KILL, name), status = powershell.request(STATUS, name),
+        start = powershell.summarize("Start-Service " .. name, START, name),
+        stop = powershell.summarize("Stop-Service " .. name, STOP, name),
+        kill = powershell.summarize("Stop-Process  # of " .. name, KILL, name),
+        status = powershell.request(STATUS, name),
         autostart = powershell.request(AUTOSTART, name),
         checks = make_service_checks,
     }, options)

@@ -27,6 +27,9 @@ local function run_hook(set, node, event, timeout)
     else
         request.effect = "on_" .. event
         request.housekeeping = true
+        if set[request.effect] then
+            request.summary = ("%s  # %s"):format(set[request.effect], request.effect)
+        end
     end
     return node:exec(request)
 end

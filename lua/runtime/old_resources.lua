@@ -26,7 +26,7 @@ local SEVERITY = { running = 1, starting = 2, stopped = 3, stopping = 4, failed 
 local MERGED_FIELDS = { "started", "job", "package_lock", "stopped_by_job", "crashed", "lost_processes" }
 
 -- Resource fields ignored when comparing configurations: two are only for the simulator; a new port applies at once.
-local NOT_COMPARED = { sim_name = true, effect = true, own_port = true, origin = true }
+local NOT_COMPARED = { sim_name = true, effect = true, summary = true, own_port = true, origin = true }
 
 local UNKNOWN_MAX = 60 -- seconds for which an old resource in an unknown state is still checked on a stopped node
 

@@ -31,14 +31,17 @@ local function explain_failed_probes(list, node, i)
     return ("%s failed: %s"):format(table.concat(failed, ", "), node[failed[1]].detail)
 end
 
--- Returns why a resource needs a restart, or nil. The engine chooses the resources to restart.
+-- Returns why a resource needs a restart, or nil. The engine chooses the resources to restart. A resource that runs is
+-- left alone while the policy calls its node healthy.
 local function explain_resource_fault(list, node)
+    local is_excused = list.has_own_health and node.healthy == true
     for i, r in ipairs(list) do
         local has_own_repair = r.address and list.restores_addresses
         if list:is_broken(node, i) and not has_own_repair then
             return list:explain_condition(node, i)
         end
-        local why = list:get_condition(node, i) == "failed" and explain_failed_probes(list, node, i)
+        local has_failed = list:get_condition(node, i) == "failed" and not is_excused
+        local why = has_failed and explain_failed_probes(list, node, i)
         if why then
             return why
         end
@@ -126,7 +129,8 @@ local function make_mount(name, path)
         return is_unmounted and node.silent == false, observed.detail
     end
     local function run(node)
-        return remote.to_outcome(node:exec { command = remote.shell(MOUNT, path), timeout = 20 }, "mount " .. path)
+        local request = { command = remote.shell(MOUNT, path), summary = "mount " .. path, timeout = 20 }
+        return remote.to_outcome(node:exec(request), request.summary)
     end
     return {
         on = "any", attempts = 1, within = 30, requirement = true, when = is_due,

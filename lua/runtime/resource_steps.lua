@@ -97,6 +97,7 @@ function resource_steps.sync(list, node, timeout)
         return true, "there is no share whose writes need flushing"
     end
     local result = node:exec { command = remote.shell(SYNC, table.unpack(shares)), effect = "share.sync",
+        summary = "sync " .. table.concat(shares, " "),
         timeout = timeout }
     if result.ok and list.self_fence then
         list.self_fence:disarm_after_stop(node)

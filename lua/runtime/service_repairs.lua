@@ -41,7 +41,8 @@ local function needs_restart(list, i, node)
     if list:is_broken(node, i) then
         return true, list:explain_condition(node, i)
     end
-    local name = list:get_condition(node, i) == "failed" and find_failing_probe(list, i, node)
+    local is_excused = list.has_own_health and node.healthy == true
+    local name = list:get_condition(node, i) == "failed" and not is_excused and find_failing_probe(list, i, node)
     if not name then
         return false
     end

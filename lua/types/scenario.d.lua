@@ -1,6 +1,7 @@
 ---@meta
 -- The functions of the scenario language, as annotations for LuaLS; see baton-scenario(7). This file is never
--- executed. Times are seconds since the scenario's start. Without `service`, a fault affects all services of a node.
+-- executed. Times are seconds since the scenario's start. Without `service`, a fault affects the group's own
+-- services on a node, but not its disks and requirements.
 
 -- A function marked @package serves the tests of the engine, or saved dry runs. It is not in the manual.
 
@@ -50,7 +51,7 @@ function step(name, options) end
 ---@return ScenarioItem
 function ends(time) end
 
---- Sets the local time at which the scenario begins, as "21:30" or "2027-07-01 21:30".
+--- Sets the local time at which the scenario begins, as "21:30", "Sun 21:30" or "2027-07-01 21:30".
 ---@param time string
 ---@return ScenarioItem
 function begins(time) end
@@ -542,6 +543,18 @@ function fence_lies() end
 --- Makes fencing work again.
 ---@return ScenarioAction
 function fence_works() end
+
+--- Makes a hook print `output` and fail from now on; `name` is an event, "EVENT.d/PROGRAM", "on_gain", "on_loss" or
+--- "before_start".
+---@param name string
+---@param output? string
+---@return ScenarioAction
+function fail_hook(name, output) end
+
+--- Ends `fail_hook`.
+---@param name string
+---@return ScenarioAction
+function pass_hook(name) end
 
 --- Makes a before-move hook refuse planned moves.
 ---@return ScenarioAction

@@ -130,6 +130,7 @@ const struct command commands[] = {
      "Exits with 1 if an expectation or one of Baton's own checks fails.\n",
      "  baton simulate crash server01\n"
      "  baton simulate crash server01 at 2m recover server01 --save lunch.lua\n"
+     "  baton simulate begins Sun 03:00 crash server01\n"
      "  baton simulate mail.lua fail_probe server01 service\n"
      "  baton simulate /etc/baton/baton.xml scenarios/*.lua --junit report.xml\n"
      "  baton simulate /etc/baton/baton.xml lunch.lua --html lunch.html\n"},

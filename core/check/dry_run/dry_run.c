@@ -5,8 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FILE_NAME  "what-if"
-#define HORIZON_MS (30 * 60 * 1000) /* longest simulation after the last event */
+#define FILE_NAME "what-if"
+#define HORIZON_MS                                                                                 \
+    (25 * 3600 * 1000) /* after the last event; reaches a failback in the next night */
 
 /* Times for setting the scene. Slow probes need a longer one; if none helps, the last is used. */
 static const int64_t present_ms[] = {11000, 41000, 301000, 41000};
@@ -164,6 +165,16 @@ static json_t *draw_page(const struct run_summary *summary)
     return page;
 }
 
+static bool has_probe_answer(const struct scenario *scenario)
+{
+    for (int i = 0; i < scenario->n_stubs; i++) {
+        if (scenario->stub[i].kind != SIM_STUB_HOOK) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Adds what the real world may do differently. */
 static void add_caveats(const struct dry_run *dry_run, const struct play *play)
 {
@@ -172,7 +183,7 @@ static void add_caveats(const struct dry_run *dry_run, const struct play *play)
     json_t *assumptions = json_object_get(play->notes, "assumptions");
     char text[BATON_ERROR_TEXT_MAX];
 
-    if (play->scenario->n_stubs > 0) {
+    if (has_probe_answer(play->scenario)) {
         json_array_append_new(assumptions, json_string("a failing probe alone affects no client"));
     }
     json_array_append_new(
@@ -224,10 +235,13 @@ static json_t *build_report(const struct dry_run *dry_run, struct play *play)
 json_t *dry_run_play(struct dry_run *dry_run, struct baton_error *error)
 {
     struct play play = {0};
-    enum baton_err err = dry_run->present_ms != 0 ? set_scene(dry_run, &play, error)
-                                                  : find_scene(dry_run, &play, error);
+    enum baton_err err = words_read_beginning(dry_run, error);
     json_t *report = NULL;
 
+    if (err == BATON_OK) {
+        err = dry_run->present_ms != 0 ? set_scene(dry_run, &play, error)
+                                       : find_scene(dry_run, &play, error);
+    }
     if (err == BATON_OK && run_until_quiet(play.run, dry_run->awaits_failback, error) == BATON_OK) {
         report = build_report(dry_run, &play);
     } else {

@@ -13,6 +13,8 @@
 
 /* words.c */
 void words_write_string(FILE *out, const char *text); /* as a literal of Lua */
+/* Sets the dry run's `wall_ms` to the time after the word "begins", if there is one. */
+enum baton_err words_read_beginning(struct dry_run *dry_run, struct baton_error *error);
 /* Writes the events, and sets `*last_ms` to the time of the last one. */
 enum baton_err words_write_events(
     FILE *out, const struct dry_run *dry_run, int64_t *last_ms, struct baton_error *error);

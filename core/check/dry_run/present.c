@@ -309,12 +309,15 @@ void present_write(FILE *out, const struct dry_run *dry_run, json_t *notes)
 {
     struct scene scene = {out, dry_run, NULL, 0, json_array(), json_array()};
     time_t begin = (time_t)((dry_run->wall_ms - dry_run->present_ms) / 1000);
+    time_t present = (time_t)(dry_run->wall_ms / 1000);
     struct tm local;
-    char date[32];
+    char date[64];
 
     if (dry_run->wall_ms != 0) {
         strftime(date, sizeof date, "%Y-%m-%d %H:%M:%S", localtime_r(&begin, &local));
         fprintf(out, "    begins \"%s\",\n", date);
+        strftime(date, sizeof date, "%a %Y-%m-%d %H:%M", localtime_r(&present, &local));
+        add_note(scene.assumptions, "it is %s", date);
     }
     if (dry_run->live != NULL) {
         scene.group = controller_group(dry_run->live);

@@ -12,6 +12,7 @@
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #define EVENTS_MAX 64
 #define DIGITS     "0123456789"
@@ -22,7 +23,7 @@ static const char *const actions[] = {
     "start_daemon", "failover",   "failback",        "maintenance", "end_maintenance",
     "pause",        "resume",     "confirm_stopped", "drill",       "fence_drill",
     "reload",       "alert.down", "alert.clear",     "stop",        "start",
-    "restart",
+    "restart",      "fail_hook",  "pass_hook",       "begins",
 };
 
 struct typed_event {
@@ -116,6 +117,9 @@ static void write_value(FILE *out, const struct dry_run *dry_run, const char *wo
 /* Returns the number of arguments that an event takes as they are, such as the name of a probe. */
 static size_t count_texts(const char *name)
 {
+    if (strstr(name, "_hook") != NULL) {
+        return 1;
+    }
     return strstr("fail_probe pass_probe command_prints url_answers", name) != NULL ? 2 : 0;
 }
 
@@ -204,7 +208,8 @@ static enum baton_err parse_events(
                 at_ms > SCENARIO_NEAR_MAX_MS) {
                 return baton_fail(
                     error, BATON_INVALID,
-                    "'at %.40s': write a time from now, such as 90, 90s or 5m; at most a day",
+                    "'at %.40s': write a time from now, such as 90, 90s or 5m; at most a day. For "
+                    "a time of day, write: begins 22:30",
                     get_word(dry_run, i + 1));
             }
             if (times_follow && *count > 0) {
@@ -229,6 +234,63 @@ static enum baton_err parse_events(
     return BATON_OK;
 }
 
+static bool matches_format(const char *text, const char *format, struct tm *local)
+{
+    struct tm parsed = *local;
+    const char *rest = strptime(text, format, &parsed);
+
+    if (rest == NULL || *rest != '\0') {
+        return false;
+    }
+    *local = parsed;
+    return true;
+}
+
+/* Changes `*wall_ms` to "22:30" of the same day, "Sun 22:30" of the same or a following day, or
+ * "2027-03-28 22:30". */
+static bool parse_local_time(const char *text, int64_t *wall_ms)
+{
+    time_t now = (time_t)(*wall_ms / 1000);
+    struct tm local;
+    int today = localtime_r(&now, &local)->tm_wday;
+
+    if (matches_format(text, "%a %H:%M", &local)) {
+        local.tm_mday += (local.tm_wday - today + 7) % 7;
+    } else if (
+        !matches_format(text, "%H:%M", &local) && !matches_format(text, "%Y-%m-%d %H:%M", &local)) {
+        return false;
+    }
+    local.tm_sec = 0;
+    local.tm_isdst = -1;
+    *wall_ms = (int64_t)mktime(&local) * 1000;
+    return true;
+}
+
+enum baton_err words_read_beginning(struct dry_run *dry_run, struct baton_error *error)
+{
+    struct typed_event events[EVENTS_MAX];
+    size_t count = 0;
+    enum baton_err err = parse_events(dry_run, events, &count, error);
+
+    for (size_t i = 0; i < count && err == BATON_OK; i++) {
+        char text[GROUP_NAME_MAX] = "";
+        struct text_buffer out = {text, sizeof text, 0};
+
+        if (strcmp(events[i].name, "begins") != 0) {
+            continue;
+        }
+        for (size_t k = events[i].first; k < events[i].end; k++) {
+            text_append(&out, "%s%s", out.len > 0 ? " " : "", get_word(dry_run, k));
+        }
+        if (!parse_local_time(text, &dry_run->wall_ms)) {
+            err = baton_fail(
+                error, BATON_INVALID,
+                "'begins %s': write a local time as 22:30, Sun 22:30 or 2027-03-28 22:30", text);
+        }
+    }
+    return err;
+}
+
 static int compare_events(const void *left, const void *right)
 {
     const struct typed_event *a = left, *b = right;
@@ -245,7 +307,9 @@ enum baton_err words_write_events(
 
     qsort(events, count, sizeof events[0], compare_events);
     for (size_t i = 0; i < count; i++) {
-        write_event(out, dry_run, &events[i]);
+        if (strcmp(events[i].name, "begins") != 0) {
+            write_event(out, dry_run, &events[i]);
+        }
         *last_ms = dry_run->present_ms + events[i].at_ms;
     }
     return err;

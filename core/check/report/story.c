@@ -87,20 +87,50 @@ static bool is_notable(const struct run_entry *entry)
     }
 }
 
-static void tell_entry(
-    const struct run_summary *summary, const struct run_entry *entry, struct text_buffer *out)
+static void tell_entry(const struct run_entry *entry, struct text_buffer *out)
 {
-    bool has_summary = entry->summary[0] != '\0';
-
     if (entry->kind == RUN_STATE) {
         tell_state(entry, out);
-    } else if (entry->kind == RUN_COMMAND) {
-        text_append(
-            out, "$ %s", has_summary ? entry->summary : run_summary_entry_text(summary, entry));
-    } else if (entry->kind == RUN_HOOK && has_summary) {
-        text_append(out, "hook %s.d/%s", entry->name, entry->summary);
+    } else if (entry->kind == RUN_HOOK && entry->summary[0] != '\0') {
+        text_append(out, "%s", entry->text + strlen("controller: "));
     } else if (is_notable(entry)) {
         text_append(out, "%s", entry->text);
+    }
+}
+
+static json_t *line_to_json(
+    const struct run_summary *summary, const struct run_entry *entry, const char *text)
+{
+    bool is_on_controller = entry->kind == RUN_HOOK || entry->node == GROUP_NOBODY;
+    const char *node = is_on_controller ? "" : run_summary_entry_node(summary, entry);
+
+    return json_pack(
+        "{s:I,s:s,s:s?,s:o,s:s*,s:s*}", "at_ms", (json_int_t)entry->at_ms, "kind",
+        run_timeline_kind_name(entry->kind), "node", node[0] != '\0' ? node : NULL, "text",
+        text_to_json(text), "policy_line",
+        entry->policy_line[0] != '\0' ? entry->policy_line : NULL, "to",
+        entry->kind == RUN_STATE ? fsm_state_name(entry->to) : NULL);
+}
+
+/* Adds a command as a shell shows it, with "> " before each further line. The entry's text has a
+ * failure, but only its summary has the lines in full. */
+static void add_command(
+    json_t *story, const struct run_summary *summary, const struct run_entry *entry)
+{
+    bool is_verbatim = entry->summary[0] != '\0' && entry->outcome != GROUP_FAIL;
+    const char *line = is_verbatim ? entry->summary : run_summary_entry_text(summary, entry);
+    const char *prompt = "$";
+
+    while (*line != '\0') {
+        size_t len = strcspn(line, "\r\n");
+        char text[LINE_MAX_BYTES];
+
+        if (strspn(line, " \t") < len) {
+            snprintf(text, sizeof text, "%s %.*s", prompt, (int)len, line);
+            json_array_append_new(story, line_to_json(summary, entry, text));
+            prompt = ">";
+        }
+        line += len + strspn(line + len, "\r\n");
     }
 }
 
@@ -110,20 +140,19 @@ json_t *story_tell(const struct run_summary *summary)
 
     for (int i = 0; i < summary->n_entries; i++) {
         const struct run_entry *entry = &summary->entry[i];
-        bool is_on_controller = entry->kind == RUN_HOOK || entry->node == GROUP_NOBODY;
-        const char *node = is_on_controller ? "" : run_summary_entry_node(summary, entry);
         char text[LINE_MAX_BYTES];
         struct text_buffer out = {text, sizeof text, 0};
 
-        tell_entry(summary, entry, &out);
-        if (out.len > 0 && entry->at_ms >= summary->present_ms) {
-            json_array_append_new(
-                story, json_pack(
-                           "{s:I,s:s,s:s?,s:o,s:s*,s:s*}", "at_ms", (json_int_t)entry->at_ms,
-                           "kind", run_timeline_kind_name(entry->kind), "node",
-                           node[0] != '\0' ? node : NULL, "text", text_to_json(text), "policy_line",
-                           entry->policy_line[0] != '\0' ? entry->policy_line : NULL, "to",
-                           entry->kind == RUN_STATE ? fsm_state_name(entry->to) : NULL));
+        if (entry->at_ms < summary->present_ms) {
+            continue;
+        }
+        if (entry->kind == RUN_COMMAND) {
+            add_command(story, summary, entry);
+            continue;
+        }
+        tell_entry(entry, &out);
+        if (out.len > 0) {
+            json_array_append_new(story, line_to_json(summary, entry, text));
         }
     }
     return story;

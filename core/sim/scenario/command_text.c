@@ -9,7 +9,7 @@
 
 /* Maximum characters shown of one argument; the rest is truncated. Commands that change state get
  * more room than queries. */
-#define COMMAND_ARG_MAX 200
+#define COMMAND_ARG_MAX 400
 #define QUERY_ARG_MAX   80
 #define FULL_TEXT_MAX   65536 /* bytes of an untruncated command line */
 
@@ -116,17 +116,10 @@ static void append_argument(struct line *line, const char *arg)
     line->script = strcmp(arg, "-c") == 0;
 }
 
-/* Appends a PowerShell script. Of a long script that changes state, only the last line is shown. */
 static void append_powershell_script(struct line *line, const char *script)
 {
-    const char *last = strrchr(script, '\n');
-
     line->script = line->raw = true;
     append_bytes(line, " ", 1);
-    if (line->arg_max == COMMAND_ARG_MAX && strlen(script) > COMMAND_ARG_MAX && last != NULL) {
-        append_bytes(line, "… ", strlen("… "));
-        script = last;
-    }
     append_quoted_argument(line, script);
     line->script = line->raw = false;
 }
@@ -206,7 +199,7 @@ static void format_request(struct line *line, const struct world_request *reques
     }
 }
 
-/* Writes "start postfix" for a long shell script with the effect "service:postfix.start". Returns
+/* Writes "start postfix" for an overlong script with the effect "service:postfix.start". Returns
  * false for any other request. */
 static bool summarise_script(const struct world_request *request, char *text, size_t size)
 {
@@ -219,13 +212,29 @@ static bool summarise_script(const struct world_request *request, char *text, si
     name = strncmp(effect, "service:", 8) == 0 ? effect + 8 : effect;
     for (const char *const *arg = request->u.exec.argv; arg[0] != NULL && arg[1] != NULL; arg++) {
         size_t len = strlen(arg[1]) + request->u.exec.input_len; /* a script may come on stdin */
+        bool is_script = strcmp(arg[0], "-c") == 0 || strcmp(arg[0], "-Command") == 0;
 
-        if (strcmp(arg[0], "-c") == 0 && len > QUERY_ARG_MAX) {
+        if (is_script && len > COMMAND_ARG_MAX) {
             snprintf(text, size, "%s %.*s", dot + 1, (int)(dot - name), name);
             return true;
         }
     }
     return false;
+}
+
+/* Appends a command as its author wrote it, but on one line. */
+static void append_summary(struct line *line, const char *summary)
+{
+    line->text[0] = '\0';
+    line->script = true;
+    summary += strspn(summary, " \t\n");
+    while (summary[strspn(summary, " \t\n")] != '\0') {
+        if (*summary == '\n') {
+            summary += collapse_whitespace(line, summary);
+        }
+        append_bytes(line, summary++, 1);
+    }
+    text_replace_controls(line->text, "");
 }
 
 void command_text_format(const struct world_request *request, char *text, size_t size)
@@ -235,8 +244,13 @@ void command_text_format(const struct world_request *request, char *text, size_t
         .size = size,
         .arg_max = request_trace_changes_state(request) ? COMMAND_ARG_MAX : QUERY_ARG_MAX};
 
-    if (!summarise_script(request, text, size)) {
+    if (request->kind == WORLD_EXEC && request->u.exec.summary != NULL) {
+        append_summary(&line, request->u.exec.summary);
+    } else if (!summarise_script(request, text, size)) {
         format_request(&line, request);
+    }
+    if (line.used == size - 1) {
+        text_repair_utf8(text);
     }
 }
 

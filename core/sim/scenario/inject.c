@@ -319,8 +319,14 @@ static enum baton_err add_stub(
                 error, BATON_INVALID, "there is no probe '%s'; there are: %s", stub->match, names);
         }
     }
+    if (stub->kind == SIM_STUB_HOOK && sim_check_hook(run->sim, stub->match, error) != BATON_OK) {
+        return BATON_INVALID;
+    }
     run->sim->stub[run->sim->n_stubs++] = stub;
-    if (stub->kind == SIM_STUB_PROBE) {
+    if (stub->kind == SIM_STUB_HOOK) {
+        trace_add_entry(
+            run, &entry, "%s %s from now on", stub->match, stub->code == 0 ? "succeeds" : "fails");
+    } else if (stub->kind == SIM_STUB_PROBE) {
         trace_add_entry(
             run, &entry, "the probe %s %s on %s", stub->match, stub->code == 0 ? "passes" : "fails",
             host);

@@ -280,7 +280,7 @@ end
 
 -- ---- Answers for a policy's own probes ----------------------------------------------------
 
-local PROBE, COMMAND, URL = 0, 1, 2
+local PROBE, COMMAND, URL, HOOK = 0, 1, 2, 3
 
 for fn, code in pairs { pass_probe = 0, fail_probe = 1 } do
     api[fn] = function(...)
@@ -288,6 +288,20 @@ for fn, code in pairs { pass_probe = 0, fail_probe = 1 } do
         return new_action("stub", { answer = { kind = PROBE, node = parse_node(node, fn), code = code, out = "",
             match = check_string(name, fn, "a probe", host.name_size) } })
     end
+end
+
+local function new_hook_answer(fn, code, name, output)
+    return new_action("stub", { answer = { kind = HOOK, node = NOBODY, code = code,
+        match = check_string(name, fn, "a hook", host.text_size),
+        out = parse_optional(check_string, output, fn, "the output", host.text_size) or "exit 1" } })
+end
+
+function api.fail_hook(...)
+    return new_hook_answer("fail_hook", 1, check_args("fail_hook", 1, 2, ...))
+end
+
+function api.pass_hook(...)
+    return new_hook_answer("pass_hook", 0, check_args("pass_hook", 1, 1, ...))
 end
 
 local function define_answer(fn, kind, code_key, usual_code)
@@ -574,12 +588,26 @@ function api.running(...)
     return new_scenario_item("running", { nodes = nodes })
 end
 
+-- The days of the week in which a scenario without a date begins, from 2026-01-01 on.
+local WEEK = { "thursday", "friday", "saturday", "sunday", "monday", "tuesday", "wednesday" }
+
+-- Completes "22:30" or "Sun 22:30" with a date.
+local function add_date(text)
+    local day, time = match(string.lower(text), "^(%a*) ?(%d+:%d+)$")
+    for i, name in ipairs(WEEK) do
+        if day == "" or day == name or day == string.sub(name, 1, 3) then
+            return format("2026-01-%02d %s", i, time)
+        end
+    end
+    return text
+end
+
 function api.begins(...)
     local text = check_string(check_args("begins", 1, 1, ...), "begins", "the time", host.name_size)
-    local year, month, day, hour, minute, second = match(#text <= 5 and "2026-01-01 " .. text or text,
+    local year, month, day, hour, minute, second = match(add_date(text),
         "^(2%d%d%d)%-(%d%d)%-(%d%d) (%d%d?):([0-5]%d)%f[%D]:?([0-5]?%d?)$")
     if not year or month < "01" or month > "12" or day < "01" or day > "31" or tonumber(hour) > 23 then
-        fail('begins: write a local time as "22:30" or "2027-03-28 01:30", not "%s"', text)
+        fail('begins: write a local time as "22:30", "Sun 22:30" or "2027-03-28 01:30", not "%s"', text)
     end
     return new_scenario_item("begins", { tm_year = tonumber(year) - 1900, tm_mon = tonumber(month) - 1,
         tm_mday = tonumber(day), tm_hour = tonumber(hour), tm_min = tonumber(minute), tm_sec = tonumber(second) })

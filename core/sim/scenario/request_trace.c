@@ -41,18 +41,23 @@ static const char *effect_name(const struct world_request *request)
     return "";
 }
 
-/* Returns the programs that a request for hooks would run, or "". */
-static const char *list_hooks(const struct run *run, const struct world_request *request)
+/* Returns true if a request runs the administrator's on_gain or on_loss. */
+static bool runs_node_hook(const struct run *run, const struct sim_trace *trace)
 {
-    const struct sim_hooks *hooks = &run->setup.hooks;
+    const struct world_request *request = trace->asked;
 
-    return request->kind == WORLD_HOOK && hooks->list != NULL
-               ? hooks->list(hooks->arg, request->u.hook.event)
-               : "";
+    return request->kind == WORLD_EXEC && request->u.exec.summary != NULL &&
+           sim_is_node_hook_due(run->sim, trace->node, request->u.exec.effect);
 }
 
-static bool is_shown_in_timeline(const struct world_request *request)
+static bool is_shown_in_timeline(const struct run *run, const struct sim_trace *trace)
 {
+    const struct world_request *request = trace->asked;
+    const char *effect = effect_name(request);
+
+    if (strcmp(effect, "on_gain") == 0 || strcmp(effect, "on_loss") == 0) {
+        return runs_node_hook(run, trace);
+    }
     if (world_request_query(request) != NULL &&
         strncmp(world_request_query(request), "watcher:", 8) == 0) {
         return request_trace_changes_state(request); /* Lease renewals would fill the timeline. */
@@ -69,18 +74,10 @@ static void untrack_request(struct run *run, int i)
     run->tracked->active[i] = run->tracked->active[--run->tracked->n_active];
 }
 
-void request_trace_on_start(struct run *run, const struct sim_trace *trace)
+static struct run_request *track_request(struct run *run, const struct sim_trace *trace)
 {
-    const struct world_request *request = trace->asked;
-    const char *query = world_request_query(request);
-    char line[RUN_COMMAND_TEXT_MAX], text[RUN_COMMAND_TEXT_MAX + GROUP_NAME_MAX];
     struct run_request *slot;
-    struct run_entry entry = {.node = trace->node, .level = WORLD_INFO};
-    char *whole;
 
-    if (!is_shown_in_timeline(request) && list_hooks(run, request)[0] == '\0') {
-        return;
-    }
     if (run->tracked->n_active == RUN_REQUESTS_MAX) {
         untrack_request(run, 0); /* the table is full: one request's result won't be shown */
     }
@@ -90,9 +87,62 @@ void request_trace_on_start(struct run *run, const struct sim_trace *trace)
     slot->instance = instance_find(run, trace->place);
     slot->node = trace->node;
     slot->entry = -1;
-    slot->kind = request_trace_changes_state(request) ? RUN_COMMAND
-                 : request->kind == WORLD_HOOK        ? RUN_HOOK
-                                                      : RUN_QUERY;
+    if (request_trace_changes_state(trace->asked) || runs_node_hook(run, trace)) {
+        slot->kind = RUN_COMMAND;
+    } else {
+        slot->kind = trace->asked->kind == WORLD_HOOK ? RUN_HOOK : RUN_QUERY;
+    }
+    return slot;
+}
+
+/* Adds an entry for each program that a hook event runs. Returns false if there is none. */
+static bool trace_hook_programs(struct run *run, const struct sim_trace *trace)
+{
+    struct sim_hook hook = {0};
+    struct run_entry entry = {
+        .kind = RUN_HOOK,
+        .node = trace->node,
+        .level = WORLD_INFO,
+        .name = trace->asked->u.hook.event,
+        .summary = hook.name};
+    char text[RUN_COMMAND_TEXT_MAX] = "";
+    bool has_failed = false;
+    int last = -1;
+
+    while (sim_next_hook(run->sim, entry.name, &hook)) {
+        snprintf(text, sizeof text, "controller: hook %s.d/%s", entry.name, hook.name);
+        if (hook.failure != NULL) {
+            has_failed = true;
+            trace_add_entry(run, &entry, "%s fails: %s", text, hook.failure->out);
+        } else {
+            last = trace_add_entry(run, &entry, "%s", text);
+        }
+    }
+    if (text[0] != '\0' && !has_failed) { /* A fault such as fence_fails shows in the result. */
+        struct run_request *slot = track_request(run, trace);
+
+        slot->entry = last;
+        memory_replace_string(&slot->text, text);
+    }
+    return text[0] != '\0';
+}
+
+void request_trace_on_start(struct run *run, const struct sim_trace *trace)
+{
+    const struct world_request *request = trace->asked;
+    const char *query = world_request_query(request);
+    char line[RUN_COMMAND_TEXT_MAX], text[RUN_COMMAND_TEXT_MAX + GROUP_NAME_MAX];
+    struct run_request *slot;
+    struct run_entry entry = {.node = trace->node, .level = WORLD_INFO};
+    char *whole;
+
+    if (request->kind == WORLD_HOOK && trace_hook_programs(run, trace)) {
+        return;
+    }
+    if (!is_shown_in_timeline(run, trace)) {
+        return;
+    }
+    slot = track_request(run, trace);
     if (query != NULL && strncmp(query, "status:", 7) == 0) {
         memory_replace_string(&slot->items, query + 7);
         snprintf(line, sizeof line, "status");
@@ -121,8 +171,7 @@ void request_trace_on_start(struct run *run, const struct sim_trace *trace)
     whole =
         slot->kind == RUN_COMMAND && run->timeline.keep ? command_text_format_full(request) : NULL;
     entry.command = whole;
-    entry.summary =
-        request->kind == WORLD_EXEC ? request->u.exec.summary : list_hooks(run, request);
+    entry.summary = request->kind == WORLD_EXEC ? request->u.exec.summary : NULL;
     slot->entry = trace_add_entry(run, &entry, "%s", text);
     memory_free(whole);
 }

@@ -47,7 +47,7 @@ struct run_entry {
     const char *name;
     const char *text;    /* human-readable message with node names; never NULL */
     const char *command; /* the untruncated command line of a RUN_COMMAND entry; else "" */
-    /* The reason of a state, a command as a person would type it, or the programs of a hook event;
+    /* The reason of a state, a command as a person would type it, or the program of a hook;
      * else "". */
     const char *summary;
     const char *policy_line; /* what has decided a state or remediation: "shop.lua:3"; or "" */
@@ -127,8 +127,9 @@ enum baton_err run_scenario(struct run *run, struct baton_error *error);
 /* Runs all events up to `until_ms`. */
 enum baton_err run_advance(struct run *run, int64_t until_ms, struct baton_error *error);
 
-/* Runs the scenario until its actions are done and no further reaction is to be expected, or to its
- * end. A failback that the policy delays is awaited only with `awaits_failback`. */
+/* Runs the scenario until its actions are done and no further reaction is to be expected, but for
+ * at most half an hour more. With `awaits_failback` it goes on to the next failback, if that is due
+ * before the scenario's end. */
 enum baton_err run_until_quiet(struct run *run, bool awaits_failback, struct baton_error *error);
 
 /* Finds a guard of a transition to the state `to` that waits for a time; the earliest. */

@@ -45,7 +45,7 @@ enum scenario_action_kind {
     SCENARIO_ALERT,
     SCENARIO_RELOAD, /* reload { edit = "names", set = { … } } */
     SCENARIO_JOIN,   /* start a second group on node `fault.place`: second_group "server02" */
-    SCENARIO_STUB,   /* fail_probe, pass_probe, command_prints, url_answers */
+    SCENARIO_STUB,   /* fail_probe, pass_probe, command_prints, url_answers, fail_hook … */
     SCENARIO_ASSUME, /* assume.attempt("server01", "restart in place", 60): `node`, `name`,
                         `since_ms` */
 };

@@ -7,7 +7,14 @@
 #define UNNOTICED_MS                                                                               \
     130000 /* the same otherwise; covers leases and the recovery from an outage                    \
             */
+#define HORIZON_MS   (30 * 60 * 1000) /* longest run after the last action, or a failback's time */
 #define VERDICTS_MAX (GROUP_NODES_MAX * GROUP_TRANSITIONS_MAX)
+
+struct wait {
+    int64_t action_ms; /* time of the last action */
+    int64_t end_ms;
+    bool for_failback;
+};
 
 bool run_find_waiting_guard(
     const struct controller *controller, enum fsm_state to, struct controller_verdict *found)
@@ -28,16 +35,15 @@ bool run_find_waiting_guard(
     return found->again_ms != GROUP_NEVER_MS;
 }
 
-static bool is_guard_due(
-    const struct run *run, const struct controller *controller, enum fsm_state to)
+static bool is_guard_due(const struct controller *controller, enum fsm_state to, int64_t by_ms)
 {
     struct controller_verdict guard;
 
-    return run_find_waiting_guard(controller, to, &guard) && guard.again_ms < run->scenario->end_ms;
+    return run_find_waiting_guard(controller, to, &guard) && guard.again_ms < by_ms;
 }
 
 static bool has_work(
-    const struct run *run, const struct controller *controller, bool awaits_failback)
+    const struct run *run, const struct controller *controller, const struct wait *wait)
 {
     const struct group *g = controller_group(controller);
 
@@ -48,14 +54,13 @@ static bool has_work(
         int64_t until_ms = g->node[i].maintenance.wall.until_ms;
 
         if (g->node[i].failures.start_backoff_ms > g->now_ms ||
-            (until_ms != 0 && until_ms - g->wall_ms < run->scenario->end_ms - run->sim->now_ms) ||
+            (until_ms != 0 && until_ms - g->wall_ms < wait->end_ms - run->sim->now_ms) ||
             group_find_resource(g, i, GROUP_RESOURCE_STARTING) >= 0 ||
             condition_find_awaited(g, i) >= 0) {
             return true;
         }
     }
-    return is_guard_due(run, controller, FSM_FAILING_OVER) ||
-           (awaits_failback && is_guard_due(run, controller, FSM_FAILING_BACK));
+    return is_guard_due(controller, FSM_FAILING_OVER, wait->end_ms);
 }
 
 /* Returns the time within which the slowest probe notices a fault. */
@@ -118,11 +123,42 @@ static bool is_all_handled(const struct run *run)
     return true;
 }
 
-static bool is_quiet(const struct run *run, int64_t action_ms, bool awaits_failback)
+static bool has_degraded_node(const struct run *run)
+{
+    for (int i = 0; i < run->snapshot.n_nodes; i++) {
+        if (run->snapshot.state[i] == FSM_DEGRADED) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_failback_begun(const struct run *run, int64_t since_ms)
+{
+    const struct run_entry *entry = run->timeline.entry;
+
+    for (int i = run->timeline.n_entries - 1; i >= 0 && entry[i].at_ms >= since_ms; i--) {
+        if (entry[i].kind == RUN_STATE && entry[i].to == FSM_FAILING_BACK) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_failback_due(const struct run *run)
+{
+    const struct controller *controller = run_get_controller(run);
+
+    return controller != NULL && run->snapshot.blocked == GROUP_BLOCKED_NONE &&
+           is_guard_due(controller, FSM_FAILING_BACK, run->scenario->end_ms);
+}
+
+static bool is_quiet(const struct run *run, const struct wait *wait)
 {
     const struct controller *first = run_get_controller(run);
-    int64_t quiet_ms =
-        run->sim->now_ms - (action_ms > run->snapshot_ms ? action_ms : run->snapshot_ms);
+    int64_t quiet_ms = run->sim->now_ms -
+                       (wait->action_ms > run->snapshot_ms ? wait->action_ms : run->snapshot_ms);
+    bool awaits_recovery = wait->for_failback && has_degraded_node(run);
 
     if (quiet_ms < HANDLED_MS || sim_has_pending_job(run->sim)) {
         return false;
@@ -130,31 +166,37 @@ static bool is_quiet(const struct run *run, int64_t action_ms, bool awaits_failb
     for (int i = 0; i < run->n_instances; i++) {
         const struct controller *controller = run->instance[i].controller;
 
-        if (controller != NULL && has_work(run, controller, awaits_failback)) {
+        if (controller != NULL && has_work(run, controller, wait)) {
             return false;
         }
     }
     if (run->snapshot.blocked != GROUP_BLOCKED_NONE && !run->snapshot.client) {
         return quiet_ms >= BLOCKED_MS;
     }
-    return is_all_handled(run) ||
-           quiet_ms >= (first != NULL ? compute_detection_ms(first) : UNNOTICED_MS);
+    if (!awaits_recovery && is_all_handled(run)) {
+        return true;
+    }
+    return quiet_ms >= (first != NULL ? compute_detection_ms(first) : UNNOTICED_MS);
 }
 
 enum baton_err run_until_quiet(struct run *run, bool awaits_failback, struct baton_error *error)
 {
     enum baton_err err = BATON_OK;
-    int64_t action_ms = 0;
-    int moves;
+    struct wait wait = {.for_failback = awaits_failback};
 
     while (err == BATON_OK && inject_next_due_ms(run) != GROUP_NEVER_MS) {
-        action_ms = inject_next_due_ms(run);
-        err = run_advance(run, action_ms, error);
+        wait.action_ms = inject_next_due_ms(run);
+        err = run_advance(run, wait.action_ms, error);
     }
-    /* After a further move the fault may still be there, and failbacks would repeat for ever. */
-    moves = run->statistics.moves;
-    while (err == BATON_OK && run->livelock.at_ms < 0 && run->sim->now_ms < run->scenario->end_ms &&
-           !is_quiet(run, action_ms, awaits_failback && moves == run->statistics.moves)) {
+    wait.end_ms = wait.action_ms + HORIZON_MS;
+    while (err == BATON_OK && run->livelock.at_ms < 0 && run->sim->now_ms < run->scenario->end_ms) {
+        /* Only one is awaited: if the fault is still there, failbacks would repeat for ever. */
+        wait.for_failback = wait.for_failback && !has_failback_begun(run, wait.action_ms);
+        if (wait.for_failback && is_failback_due(run)) {
+            wait.end_ms = run->sim->now_ms + HORIZON_MS;
+        } else if (run->sim->now_ms >= wait.end_ms || is_quiet(run, &wait)) {
+            break;
+        }
         err = run_advance(run, run->sim->now_ms + STEP_MS, error);
     }
     return err;

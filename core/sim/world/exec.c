@@ -295,7 +295,11 @@ static void apply_effect(struct sim *sim, struct event *event)
         event->end = END_FAILS;
         event->code = 1;
     }
-    if (event->injected == SIM_ACTION_FAILS || event->injected == SIM_ACTION_LIES || verb == NULL) {
+    if (event->injected == SIM_ACTION_FAILS || event->injected == SIM_ACTION_LIES) {
+        return;
+    }
+    if (verb == NULL) {
+        hook_model_run_command(sim, event);
         return;
     }
     if (watcher_handle_request(sim, event) || replica_handle_request(sim, event) ||
@@ -355,11 +359,12 @@ static bool is_resource_up(struct sim *sim, int node, const char *name)
     return resource == NULL || resource->up;
 }
 
-/* True if the resource is running and neither hung nor broken, and the node's disk is not full. */
+/* True if the resource is running and neither hung nor broken, and has the disk space it needs. */
 static bool is_resource_working(struct sim *sim, int node, const char *name)
 {
     const struct sim_node *at = &sim->node[node];
-    bool yes = is_resource_up(sim, node, name) && !at->disk_full;
+    bool lacks_space = at->disk_full && !fault_targets_is_side_check(sim, node, name);
+    bool yes = is_resource_up(sim, node, name) && !lacks_space;
 
     for (int i = 0; i < at->n_resources; i++) {
         const struct sim_resource *resource = &at->resource[i];

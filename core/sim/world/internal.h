@@ -10,6 +10,7 @@
  *   ports.c          maps a node's ports to its services
  *   sim_response.c   delivers requests and builds their results
  *   exec.c           executes commands, address requests and hooks
+ *   hook_model.c     hook programs, on_gain and on_loss
  *   lifecycle.c      jobs, surviving processes, cached writes and the shutdown of a node
  *   replica.c        disks that DRBD replicates
  *   watcher.c        self-fencing
@@ -231,6 +232,8 @@ struct sim_injected_fault { /* an injected fault that affects matching commands 
 };
 
 struct sim_inside {
+    int n_required_ports;
+    struct sim_declaration required_port[GROUP_PROBES_MAX];
     bool edited; /* the configuration was edited; see sim_mark_config_edited */
     int n_moves;
     char moves[SIM_MOVES_MAX][SIM_NAME_MAX]; /* names of the resources that move with the group */
@@ -522,6 +525,10 @@ void fault_resolve_resource(
 
 /* True if the node has a resource that matches the name. */
 bool fault_targets_has_resource(const struct sim_node *node, const char *resource);
+/* True if a fault that names no service means this service of the node. */
+bool fault_targets_is_main_service(const struct sim *sim, int node, const char *service);
+/* True for a <require command> that is about something other than the group's service. */
+bool fault_targets_is_side_check(const struct sim *sim, int node, const char *service);
 /* Returns the i-th resource name that the policy declares, or NULL after the last. Names may
  * repeat. `name` is a buffer for the result. */
 const char *fault_targets_resource_name(const struct sim *sim, int i, char name[SIM_NAME_MAX]);
@@ -544,6 +551,13 @@ uint64_t digest_mix_double(uint64_t hash, double value);
 uint64_t store_digest_mix_state(uint64_t hash, const struct sim *sim);
 /* Mixes the payload of a request to etcd or for a fencing token into `hash`. */
 uint64_t store_digest_mix_request(uint64_t hash, const struct sim *sim, const struct event *event);
+
+/* ---- hook_model.c ---- */
+
+/* If the scenario lets a hook of the event `name` fail, sets the result and returns true. */
+bool hook_model_apply_failure(const struct sim *sim, struct event *event, const char *name);
+/* Runs on_gain, on_loss or before_start, if the request is for one that is due. */
+void hook_model_run_command(struct sim *sim, struct event *event);
 
 /* ---- stub.c ---- */
 

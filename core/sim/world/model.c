@@ -343,7 +343,7 @@ void model_power_off_node(struct sim *sim, int node)
 
     at->on = at->hung = false;
     at->dirty = at->excused = at->shuts_down = at->stopped_at_shutdown = at->reboots = false;
-    at->arp_reply_lost = at->has_permit = false;
+    at->arp_reply_lost = at->has_permit = at->has_gained = false;
     at->packages_locked = at->reloaded = false;
     at->newest_operation_ms = at->upgrade_ms = 0;
     at->watcher.stopping = false;

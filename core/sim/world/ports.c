@@ -52,17 +52,25 @@ static bool is_service_named(const char *resource, const char *name)
     return strncmp(resource, name, len) == 0 && strchr("@.", resource[len]) != NULL;
 }
 
+static bool has_port(const struct sim_declaration *list, int count, const char *resource, int port)
+{
+    for (int i = 0; i < count; i++) {
+        if (list[i].port == port && strcmp(list[i].name, resource) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool is_known_port(const struct sim *sim, const char *resource, int port)
 {
+    const struct sim_inside *inside = sim->inside;
     size_t i;
     int j;
 
-    for (j = 0; j < sim->inside->n_declarations; j++) {
-        const struct sim_declaration *declaration = &sim->inside->declaration[j];
-
-        if (declaration->port == port && strcmp(declaration->name, resource) == 0) {
-            return true;
-        }
+    if (has_port(inside->declaration, inside->n_declarations, resource, port) ||
+        has_port(inside->required_port, inside->n_required_ports, resource, port)) {
+        return true;
     }
     for (i = 0; i < sizeof services / sizeof services[0]; i++) {
         for (j = 0; j < PORTS_MAX && is_service_named(resource, services[i].name); j++) {

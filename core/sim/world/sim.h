@@ -327,6 +327,7 @@ struct sim_node {
     int reloads;                        /* number of times that systemd has reloaded its units */
     bool reloaded, lacks_files;         /* since Baton installed its files: a reload; a boot */
     bool has_permit;                    /* people can start a unit of the group */
+    bool has_gained;                    /* on_gain has run since the boot and the last on_loss */
     int noted_boot; /* 1 + the boot whose clean shutdown is noted on the share; 0: none */
     enum sim_share share;
     enum sim_system system;    /* operating system; programs for the other system fail */
@@ -400,15 +401,16 @@ struct sim_instance {
     int64_t records; /* number of journal records written */
 };
 
-/* An answer that a scenario prescribes for a policy's own probe, command or URL. */
+/* An answer that a scenario prescribes for a policy's own probe, command, URL or hook. */
 struct sim_stub {
     enum {
         SIM_STUB_PROBE,
         SIM_STUB_COMMAND,
-        SIM_STUB_URL
+        SIM_STUB_URL,
+        SIM_STUB_HOOK
     } kind;
     int node;    /* GROUP_NOBODY: any host */
-    char *match; /* the probe's name, or a part of the command or URL */
+    char *match; /* the probe's or hook's name, or a part of the command or URL */
     char *out;   /* the output or body */
     int code;    /* exit code or HTTP status; for a probe, 0 means that it passes */
 };
@@ -426,6 +428,21 @@ static inline bool sim_lacks_hook(const struct sim_hooks *hooks, const char *eve
 {
     return hooks->list != NULL && hooks->list(hooks->arg, event)[0] == '\0';
 }
+
+/* One program of a hook event. */
+struct sim_hook {
+    char name[256];
+    const char *rest;               /* the programs after this one; NULL before the first */
+    const struct sim_stub *failure; /* NULL unless the scenario lets the program fail */
+};
+
+/* Advances `hook`, which begins zeroed, to the next program that the event runs. Returns false
+ * after the last. */
+bool sim_next_hook(const struct sim *sim, const char *event, struct sim_hook *hook);
+/* Returns BATON_INVALID unless `name` is that of an installed hook; see fail_hook. */
+enum baton_err sim_check_hook(const struct sim *sim, const char *name, struct baton_error *error);
+/* True if `effect` is "on_gain" or "on_loss", and the node would run that command now. */
+bool sim_is_node_hook_due(const struct sim *sim, int node, const char *effect);
 
 struct sim {
     int64_t wall_ms; /* wall clock at time 0 */
@@ -526,7 +543,8 @@ void sim_reload_resources(struct sim *sim, const struct sim_declaration *declara
 /* Records that a person or a fence has reported the node as stopped. Resources that run on the node
  * are not blamed on Baton, until the node boots or Baton starts a resource on it. */
 void sim_exempt_node(struct sim *sim, int node);
-/* Registers the name of a policy command ("service.start"), so that faults may refer to it. */
+/* Registers the name of a policy command ("service.start"), so that faults may refer to it. The
+ * name "service:db.listen:5432" declares a port of a required service instead. */
 void sim_declare_command(struct sim *sim, const char *effect);
 /* True if a resource is down on the node that the policy requires but can't start. */
 bool sim_is_requirement_down(const struct sim *sim, int node);

@@ -402,6 +402,12 @@ static void start_hook(struct sim *sim, struct event *event, const struct world_
             event->node = (int8_t)names_find(NODES_OF(sim), request->u.hook.fact[i].value);
         }
     }
+    if (hook_model_apply_failure(sim, event, request->u.hook.event)) {
+        event->effect = false;
+        event->phase = PHASE_RESPOND;
+        queue_insert(sim, event, sim->now_ms + sim->exec_ms);
+        return;
+    }
     sim_schedule_request(sim, event, sim->now_ms + sim->exec_ms);
 }
 

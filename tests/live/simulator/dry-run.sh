@@ -38,8 +38,9 @@ touches_nothing() {
         describe_lab | diff "$LAB_DIR/before" -
 }
 
-# The hooks of before-move run beside those of the notices.
-has_same_hooks() { jq -r '.timeline[] | select(.programs) | .name' "$LAB_DIR/dry.json" | sort | diff - <(sort "$LAB_DIR/hooks"); }
+has_same_hooks() {
+    jq -r '.present_ms as $now | .timeline[] | select(.programs and .at_ms >= $now) | .name' "$LAB_DIR/dry.json" | diff - "$LAB_DIR/hooks"
+}
 
 # does_as_shown COMMAND…: compares the steps, changes of state and hooks of a dry run with those of the command.
 does_as_shown() {

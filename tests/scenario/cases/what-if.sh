@@ -3,11 +3,6 @@
 # shellcheck source=tests/scenario/cases/common
 . "$(dirname "$0")/common"
 
-says() { # PATTERN ARGUMENT…
-    "$baton" "${@:2}" >output 2>&1
-    grep -qE -- "$1" output || fail "baton ${*:2}: no '$1' in: $(cat output)"
-}
-lacks() { ! grep -qE -- "$1" output || fail "'$1' is in: $(cat output)"; }
 refuses() { says "$@" && ! "$baton" "${@:2}" --json >output && jq -e .error.text output >/dev/null || fail "baton ${*:2} succeeds"; }
 tell() { "$baton" simulate --json baton.xml "$@" | jq -c '.scenarios[0] // . | [.story, .outcome]'; }
 

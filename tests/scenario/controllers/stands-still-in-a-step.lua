@@ -6,8 +6,8 @@ return scenario "a step does not continue after its controller was suspended" {
     at(step("restart in place", { on = "server01", after = 0.04 }), hang "controller"),
     at(90, recover "controller"),
     expect.serves("server01", { from = 80, to = 150 }),
-    expect.not_logged("server01: start ", { from = 80, to = 92 }),
-    expect.not_logged("server01: stop ", { from = 80, to = 92 }),
-    expect.not_logged("server01: kill ", { from = 80, to = 92 }),
+    expect.not_logged("server01: systemctl start ", { from = 80, to = 92 }),
+    expect.not_logged("server01: systemctl stop ", { from = 80, to = 92 }),
+    expect.not_logged("server01: systemctl kill ", { from = 80, to = 92 }),
     ends(150),
 }

@@ -5,7 +5,7 @@ return scenario "a node that was seen serving is remembered across a restart" {
     at(22, bring_up("server02", "service")),
     at(28, cut("controller", "server02")),
     at(40, kill_daemon { restart = 2 }),
-    expect.not_logged("server01: start licences.service", { from = 40 }),
+    expect.not_logged("server01: systemctl start licences.service", { from = 40 }),
     expect.blocked("unconfirmed", { by = 90 }),
     ends(120),
 }

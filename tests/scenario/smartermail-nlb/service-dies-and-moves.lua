@@ -5,7 +5,7 @@ return scenario "the service dies, and moves in the document's order" {
     at(60, refuse_start("server01", "MailService"), crash_service("server01", "MailService")),
     expect.logged {
         "restart in place on server01 begins",
-        "server01: powershell.exe … { if (@('Running', 'Start Pending')",
+        "server01: Start-Service MailService",
         "server02 Standby → FailingOver",
         "stop NLB node on server01: ok",
         "stop pool SmarterMail on server01: ok",
@@ -13,8 +13,8 @@ return scenario "the service dies, and moves in the document's order" {
     },
     expect.logged {
         "stop MailService on server01: ok",
-        "server02: powershell.exe … { Invoke-CimMethod -InputObject $node -MethodName Start",
-        "server02: powershell.exe … { if (@('Running', 'Start Pending')",
+        "server02: Invoke-CimMethod MicrosoftNLB_Node -MethodName Start",
+        "server02: Start-Service MailService",
         "Start-WebAppPool",
     },
     expect.active("server02", { by = 120 }),

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#define STORY_HEAD 36 /* lines of a long story that are shown from its beginning */
+#define STORY_HEAD 60 /* lines of a long story that are shown from its beginning */
 #define STORY_TAIL 8  /* and from its end */
 #define STATES_MAX 16 /* states listed per node */
 
@@ -114,7 +114,7 @@ static void print_entry(const json_t *run, const json_t *entry)
     printf("%s%-8s%s  ", ansi_dim(), json_text_at(entry, "kind"), ansi_reset());
     print_text(
         entry, HAS_KIND(entry, "command", "query") ? "$ " : "", text,
-        json_text_at(entry, HAS_KIND(entry, "command") ? "name" : "programs"));
+        HAS_KIND(entry, "command") ? json_text_at(entry, "name") : "");
 }
 
 static void print_state(const char *state)

@@ -176,14 +176,18 @@ static void apply_to_resources(struct sim *sim, const struct sim_fault *fault)
     int at = fault->place - SIM_NODE, i;
     struct sim_node *node = &sim->node[at];
     char name[SIM_NAME_MAX];
-    bool found = false;
+    bool found = false, spares_requirements = false;
 
     fault_resolve_resource(sim, fault, name);
-    if (strcmp(name, "service") == 0) { /* all services, including those not created yet */
+    if (strcmp(name, "service") == 0) {
         fault_targets_create_services(sim, at);
+        spares_requirements = !sim_fault_definition(fault->kind)->lifts;
     }
     for (i = 0; i < node->n_resources; i++) {
-        if (model_resource_matches(name, node->resource[i].name)) {
+        const char *resource = node->resource[i].name;
+        bool is_spared = spares_requirements && !fault_targets_is_main_service(sim, at, resource);
+
+        if (model_resource_matches(name, resource) && !is_spared) {
             found = true;
             apply_resource_fault(sim, at, &node->resource[i], fault);
         }

@@ -4,11 +4,14 @@
 #include "sim/world/internal.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define SERVICE "service:"
 #define ADDRESS "address:"
 #define LINK    "link:"
+#define COMMAND "service:command_" /* see requirements.lua */
+#define LISTEN  ".listen:"
 
 bool fault_targets_has_command(const struct sim *sim, const char *effect)
 {
@@ -20,11 +23,24 @@ bool fault_targets_has_command(const struct sim *sim, const char *effect)
     return false;
 }
 
+static void declare_required_port(struct sim_inside *inside, const char *effect, const char *verb)
+{
+    if (inside->n_required_ports < GROUP_PROBES_MAX) {
+        struct sim_declaration *port = &inside->required_port[inside->n_required_ports++];
+
+        snprintf(port->name, sizeof port->name, "%.*s", (int)(verb - effect), effect);
+        port->port = (int)strtol(verb + strlen(LISTEN), NULL, 10);
+    }
+}
+
 void sim_declare_command(struct sim *sim, const char *effect)
 {
     struct sim_inside *inside = sim->inside;
+    const char *verb = strstr(effect, LISTEN);
 
-    if (!fault_targets_has_command(sim, effect) && inside->n_known < SIM_KNOWN_MAX) {
+    if (verb != NULL) {
+        declare_required_port(inside, effect, verb);
+    } else if (!fault_targets_has_command(sim, effect) && inside->n_known < SIM_KNOWN_MAX) {
         snprintf(inside->known[inside->n_known++], SIM_NAME_MAX, "%s", effect);
     }
 }
@@ -86,6 +102,59 @@ bool fault_targets_has_resource(const struct sim_node *node, const char *resourc
         }
     }
     return false;
+}
+
+/* ---- The group's service ---- */
+
+/* The group's service consists of its resources of the highest rank. So a requirement stands for
+ * the service only where nothing but addresses and disks moves. */
+enum rank {
+    RANK_NONE,
+    RANK_REQUIRED_COMMAND,
+    RANK_DISK,
+    RANK_REQUIRED_SERVICE,
+    RANK_MOVABLE_SERVICE,
+};
+
+static bool is_disk(const struct sim *sim, const char *resource)
+{
+    char mount[2 * SIM_NAME_MAX];
+
+    snprintf(mount, sizeof mount, "%s.mount", resource);
+    return replica_is_disk(resource) || fault_targets_has_command(sim, mount);
+}
+
+static enum rank rank_resource(const struct sim *sim, const char *resource)
+{
+    if (!sim_is_service_resource(resource)) {
+        return RANK_NONE;
+    }
+    if (model_is_resource_movable(sim, resource)) {
+        return is_disk(sim, resource) ? RANK_DISK : RANK_MOVABLE_SERVICE;
+    }
+    if (strncmp(resource, COMMAND, strlen(COMMAND)) == 0) {
+        return RANK_REQUIRED_COMMAND;
+    }
+    return RANK_REQUIRED_SERVICE;
+}
+
+bool fault_targets_is_main_service(const struct sim *sim, int node, const char *service)
+{
+    const struct sim_node *at = &sim->node[node];
+    enum rank rank = rank_resource(sim, service);
+
+    for (int i = 0; i < at->n_resources; i++) {
+        if (rank_resource(sim, at->resource[i].name) > rank) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool fault_targets_is_side_check(const struct sim *sim, int node, const char *service)
+{
+    return rank_resource(sim, service) == RANK_REQUIRED_COMMAND &&
+           !fault_targets_is_main_service(sim, node, service);
 }
 
 /* ---- Listing the known names ---- */

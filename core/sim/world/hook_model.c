@@ -1,0 +1,136 @@
+/* Models the administrator's hooks: the programs of an event on the controller, and commands
+ * such as on_gain on a node. The engine decides when they run, as it does in batond. */
+#include "internal.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define FOLDER_END ".d/"
+#define SEPARATOR  ", "
+
+static bool is_node_hook(const char *name)
+{
+    return strcmp(name, "on_gain") == 0 || strcmp(name, "on_loss") == 0 ||
+           strcmp(name, "before_start") == 0;
+}
+
+/* Returns the scenario's last word on a hook, if that lets it fail; else NULL. */
+static const struct sim_stub *find_failure(
+    const struct sim *sim, const char *event, const char *program)
+{
+    char path[GROUP_TEXT_MAX];
+
+    snprintf(path, sizeof path, "%s" FOLDER_END "%s", event, program);
+    for (int i = sim->n_stubs - 1; i >= 0; i--) {
+        const struct sim_stub *stub = sim->stub[i];
+        bool matches = strcmp(stub->match, event) == 0 || strcmp(stub->match, path) == 0;
+
+        if (stub->kind == SIM_STUB_HOOK && matches) {
+            return stub->code != 0 ? stub : NULL;
+        }
+    }
+    return NULL;
+}
+
+static bool read_next_name(const struct sim *sim, const char *event, struct sim_hook *hook)
+{
+    const char *end;
+    size_t len;
+
+    if (hook->rest == NULL) {
+        hook->rest = sim->hooks.list != NULL ? sim->hooks.list(sim->hooks.arg, event) : "";
+    }
+    end = strstr(hook->rest, SEPARATOR);
+    len = end != NULL ? (size_t)(end - hook->rest) : strlen(hook->rest);
+    snprintf(hook->name, sizeof hook->name, "%.*s", (int)len, hook->rest);
+    hook->rest = end != NULL ? end + strlen(SEPARATOR) : "";
+    return len > 0;
+}
+
+bool sim_next_hook(const struct sim *sim, const char *event, struct sim_hook *hook)
+{
+    bool has_vetoed = hook->failure != NULL && strcmp(event, "before-move") == 0;
+
+    if (has_vetoed || !read_next_name(sim, event, hook)) {
+        return false;
+    }
+    hook->failure = find_failure(sim, event, hook->name);
+    return true;
+}
+
+enum baton_err sim_check_hook(const struct sim *sim, const char *name, struct baton_error *error)
+{
+    const char *end = strstr(name, FOLDER_END);
+    size_t len = end != NULL ? (size_t)(end - name) : strlen(name);
+    bool is_assumed = sim->hooks.list == NULL && end == NULL;
+    struct sim_hook hook = {0};
+    char event[GROUP_NAME_MAX];
+
+    if (is_node_hook(name) || is_assumed) {
+        return BATON_OK;
+    }
+    snprintf(event, sizeof event, "%.*s", (int)len, name);
+    while (strchr(event, '/') == NULL && read_next_name(sim, event, &hook)) {
+        if (end == NULL || strcmp(end + strlen(FOLDER_END), hook.name) == 0) {
+            return BATON_OK;
+        }
+    }
+    return baton_fail(
+        error, BATON_INVALID,
+        "no hook '%s' is installed; write EVENT or EVENT.d/PROGRAM as `baton hooks` lists them, "
+        "or on_gain, on_loss or before_start",
+        name);
+}
+
+static void set_failure(struct event *event, const char *name, const struct sim_stub *failure)
+{
+    sim_response_set_result(event, END_FAIL_TEXT, "%s: %s", name, failure->out);
+    event->code = (int16_t)failure->code;
+}
+
+bool hook_model_apply_failure(const struct sim *sim, struct event *event, const char *name)
+{
+    struct sim_hook hook = {0};
+
+    if (sim->n_stubs == 0) {
+        return false;
+    }
+    if (sim->hooks.list == NULL) {
+        snprintf(hook.name, sizeof hook.name, "%s", name);
+        hook.failure = find_failure(sim, name, "");
+    }
+    while (hook.failure == NULL) {
+        if (!sim_next_hook(sim, name, &hook)) {
+            return false;
+        }
+    }
+    queue_alloc_payload(event, "");
+    set_failure(event, hook.name, hook.failure);
+    return true;
+}
+
+/* Models node_hook/run.sh. */
+bool sim_is_node_hook_due(const struct sim *sim, int node, const char *effect)
+{
+    if (node == GROUP_NOBODY || effect == NULL) {
+        return false;
+    }
+    return strcmp(effect, sim->node[node].has_gained ? "on_loss" : "on_gain") == 0;
+}
+
+void hook_model_run_command(struct sim *sim, struct event *event)
+{
+    const char *name = event->payload->action;
+    const struct sim_stub *failure;
+
+    if (sim_is_node_hook_due(sim, event->node, name)) {
+        sim->node[event->node].has_gained = !sim->node[event->node].has_gained;
+    } else if (strcmp(name, "before_start") != 0) {
+        return;
+    }
+    failure = find_failure(sim, name, "");
+    event->applied = failure == NULL;
+    if (failure != NULL) {
+        set_failure(event, name, failure);
+    }
+}
