@@ -83,6 +83,11 @@ static bool explain_failed_start(const struct controller *controller, struct tex
     return out->len > 0;
 }
 
+static bool is_overruled(const struct group *g, int node)
+{
+    return g->node[node].health.ok == GROUP_YES && condition_find(g, node, CONDITION_FAILED) >= 0;
+}
+
 /* Writes the clause that follows "still DOWN, because". */
 static void explain_outage(const struct controller *controller, struct text_buffer *out)
 {
@@ -115,6 +120,8 @@ static void explain_outage(const struct controller *controller, struct text_buff
         text_append(out, "the %s has not ended yet", group_move_kind_name(g->move.kind));
     } else if (service.level == SERVICE_UP) {
         text_append(out, "no probe notices the fault");
+    } else if (g->owner >= 0 && is_overruled(g, g->owner)) {
+        text_append(out, "the policy calls %s healthy: %s", g->node[g->owner].name, service.why);
     } else if (!explain_objection(controller, out)) {
         text_append(out, "no node can take over: %s", service.why);
     }

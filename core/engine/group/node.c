@@ -386,12 +386,30 @@ static void end_excuse(struct group *g, int node)
     health->excused_ms = 0;
 }
 
-/* Returns the policy's verdict, corrected by the conditions of the resources, and updates `why`. No
- * verdict hides a failed resource. While one is awaited or suspect, no failure begins or ends. */
+/* Returns the first failed resource that counts against the node, or -1. The policy may overrule
+ * the probes of a resource that runs, but never its report. */
+static int find_failed_resource(const struct group *g, int node)
+{
+    const struct group_node *n = &g->node[node];
+
+    for (int i = 0; i < group_count_judged(&g->rules); i++) {
+        const struct group_resource *r = &n->status.resource[i];
+        bool is_overruled =
+            n->health.verdict == GROUP_YES && r->condition.reported == CONDITION_ROW_PROBE;
+
+        if (r->condition.value == CONDITION_FAILED && !is_overruled) {
+            return i;
+        }
+    }
+    return -1;
+}
+
+/* Returns the policy's verdict, corrected by the conditions of the resources, and updates `why`.
+ * While one is awaited or suspect, no failure begins or ends. */
 static enum group_answer apply_conditions(struct group *g, int node, char why[GROUP_TEXT_MAX])
 {
     struct group_node_health *health = &g->node[node].health;
-    int failed = condition_find(g, node, CONDITION_FAILED);
+    int failed = find_failed_resource(g, node);
     int undecided = condition_find_awaited(g, node);
     bool is_moving = intent_involves_node(g, node) || operation_is_ordered(g);
 

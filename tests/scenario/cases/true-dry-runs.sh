@@ -65,5 +65,6 @@ tells 'write a local time' begins noon crash server01
 # ---- A node that the policy calls healthy ----
 
 RESOURCES=$unit configure - <<<'return policy { health = function() return true end }'
-plays 'at(60, hang_service "server01"), ends(200), expect.not_logged "restart in place"'
+tells 'still DOWN, because the policy calls server01 healthy' hang_service server01
+plays 'at(60, hang_service "server01"), ends(400), expect.never "a command"'
 plays 'at(60, crash_service "server01"), expect.serves "server01"'
