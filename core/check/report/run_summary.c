@@ -44,7 +44,7 @@ static void sanitise_text(char *text)
 }
 
 /* Returns a sanitised copy of `text`, which the summary owns. */
-static const char *copy_sanitised_text(struct run_summary *summary, const char *text)
+static char *copy_sanitised_text(struct run_summary *summary, const char *text)
 {
     size_t size = strlen(text) + 1;
     struct summary_text *made = malloc(sizeof *made + size);
@@ -53,6 +53,17 @@ static const char *copy_sanitised_text(struct run_summary *summary, const char *
     made->next = summary->texts;
     summary->texts = made;
     return made->text;
+}
+
+/* Like copy_sanitised_text, but keeps the line breaks. */
+static const char *copy_script(struct run_summary *summary, const char *script)
+{
+    char *copy = copy_sanitised_text(summary, script);
+
+    for (const char *at = script; (at = strchr(at, '\n')) != NULL; at++) {
+        copy[at - script] = '\n';
+    }
+    return copy;
 }
 
 const char *run_summary_node_name(const struct run_summary *summary, int node)
@@ -184,7 +195,8 @@ static void load_timeline(struct run_summary *summary, struct run *run)
         *own = entry[i];
         own->name = copy_sanitised_text(summary, own->name != NULL ? own->name : "");
         own->text = copy_sanitised_text(summary, own->text);
-        own->summary = copy_sanitised_text(summary, own->summary);
+        own->summary = own->kind == RUN_COMMAND ? copy_script(summary, own->summary)
+                                                : copy_sanitised_text(summary, own->summary);
         own->policy_line = copy_sanitised_text(summary, own->policy_line);
         own->command = copy_sanitised_text(summary, own->command);
     }

@@ -381,15 +381,17 @@ static void start_address_request(
 
 static void start_hook(struct sim *sim, struct event *event, const struct world_request *request)
 {
+    bool is_notice = group_is_notice_name(request->u.hook.event);
+    bool is_empty = sim_lacks_hook(&sim->hooks, request->u.hook.event);
+    /* An event without programs must not delay the hooks that are queued behind it. */
+    int64_t end_ms = sim->now_ms + (is_notice && is_empty ? 0 : sim->exec_ms);
     int i;
 
     event->kind = EVENT_HOOK;
     event->to = event->from;
     if (strcmp(request->u.hook.event, "before-move") == 0) {
         event->op = HOOK_VETO;
-    } else if (
-        !group_is_notice_name(request->u.hook.event) &&
-        sim_lacks_hook(&sim->hooks, request->u.hook.event)) {
+    } else if (!is_notice && is_empty) {
         event->op = HOOK_MISSING;
     } else if (strcmp(request->u.hook.event, "fence") == 0) {
         event->op = HOOK_FENCE;
@@ -405,10 +407,10 @@ static void start_hook(struct sim *sim, struct event *event, const struct world_
     if (hook_model_apply_failure(sim, event, request->u.hook.event)) {
         event->effect = false;
         event->phase = PHASE_RESPOND;
-        queue_insert(sim, event, sim->now_ms + sim->exec_ms);
+        queue_insert(sim, event, end_ms);
         return;
     }
-    sim_schedule_request(sim, event, sim->now_ms + sim->exec_ms);
+    sim_schedule_request(sim, event, end_ms);
 }
 
 static void start_token_request(
