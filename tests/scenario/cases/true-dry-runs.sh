@@ -1,5 +1,6 @@
 #!/bin/bash
 # A dry run shows hooks and own scripts, fails only what a fault would fail, and goes on to the failback.
+# shellcheck disable=SC2119  # the argument is optional
 # shellcheck source=tests/scenario/cases/common
 . "$(dirname "$0")/common"
 

@@ -307,7 +307,11 @@ TEST(crashed_service_leaves_the_ports_of_other_services_open)
         (struct sim_fault){.kind = SIM_HANG_SERVICE, .place = NODE(0), .what = "dovecot.service"});
     ck_assert_str_eq(probe_tcp("server01", 143), "no answer within 1000 ms");
     ck_assert_str_eq(probe_tcp("server01", 25), "answered");
-    inject((struct sim_fault){.kind = SIM_CRASH_SERVICE, .place = NODE(0)}); /* all services */
+    inject(
+        (struct sim_fault){.kind = SIM_CRASH_SERVICE, .place = NODE(0)}); /* spares requirements */
+    ck_assert_str_eq(probe_tcp("server01", 143), "no answer within 1000 ms");
+    inject(
+        (struct sim_fault){.kind = SIM_CRASH_SERVICE, .place = NODE(0), .what = "dovecot.service"});
     sim_run_until(sim, sim->now_ms + 1);
     ck_assert_str_eq(end.detail, "the other end closed the connection");
     ck_assert_str_eq(probe_tcp("server01", 143), "connection refused");

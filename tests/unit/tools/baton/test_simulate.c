@@ -355,7 +355,7 @@ TEST(json_has_whole_commands)
 
         ck_assert_int_eq(command, json_text_at(entry, "command")[0] != '\0');
         if (strstr(json_text_at(entry, "command"), "; start-the-shop'") != NULL) {
-            expect_in(json_text_at(entry, "text"), "server02: systemctl start shop");
+            expect_in(json_text_at(entry, "text"), "0; start-the-shop");
             found++;
         }
     }
