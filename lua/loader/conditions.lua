@@ -6,7 +6,6 @@ local tables = require "tables"
 local conditions = {}
 
 --- Raises an error unless `value`, the field `key` of the table `place`, is a guard.
----@param source PolicySource
 function conditions.check_guard(source, place, key, value)
     if type(value) ~= "function" then
         source.refuse(place, ("%s must be a function, not a %s"):format(key, type(value)))
