@@ -66,6 +66,9 @@ void text_repair_utf8(char *text)
 {
     unsigned char *c = (unsigned char *)text;
 
+    while (*c != '\0' && *c < 0x80) { /* Most texts are ASCII. */
+        c++;
+    }
     while (*c != '\0') {
         size_t size = sequence_length(*c), i = 1;
 

@@ -393,10 +393,11 @@ enum baton_err verdict_evaluate(
     struct policy_verdict *verdict, struct baton_error *error)
 {
     struct host_memo *memo = memo_find(policy, kind, index, node);
-    struct function f = find_function(policy, kind, index);
     const struct baton_error *last;
 
     if (!memo_get_verdict(policy, memo, verdict)) {
+        struct function f = find_function(policy, kind, index);
+
         memo_begin_recording(policy);
         memo->failed = !call_with_fallback(policy, &f, node, verdict);
         text_repair_utf8(verdict->why);
@@ -408,7 +409,7 @@ enum baton_err verdict_evaluate(
     if (!memo->failed) {
         return BATON_OK;
     }
-    last = errors_last(policy, f.account);
+    last = errors_last(policy, find_function(policy, kind, index).account);
     return baton_fail(error, last->code, "%s", last->text);
 }
 

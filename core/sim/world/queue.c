@@ -5,7 +5,6 @@
 #include "internal.h"
 
 #include <assert.h>
-#include <stdio.h>
 #include <string.h>
 
 #define INDEX_BITS 20
@@ -175,7 +174,7 @@ struct event *queue_first_event(const struct sim *sim)
 struct event_payload *queue_alloc_payload(struct event *event, const char *action)
 {
     event->payload = memory_calloc(1, sizeof *event->payload);
-    snprintf(event->payload->action, sizeof event->payload->action, "%s", action);
+    strncat(event->payload->action, action, sizeof event->payload->action - 1);
     event->payload->version = edit_model_strip_version(event->payload->action);
     return event->payload;
 }

@@ -76,15 +76,16 @@ bool condition_judge(struct group *g, int node, int resource)
     struct condition_result *result = &g->node[node].status.resource[resource].condition;
     const struct condition_result before = *result;
     unsigned facts = condition_gather_facts(g, node, resource);
+    const struct condition_row *reported = find_row(facts & ~(unsigned)NO_REPORT);
 
-    result->reported = find_row(facts & ~(unsigned)NO_REPORT)->id;
+    result->reported = reported->id;
     if (result->reported != before.reported) {
         result->since_ms = g->now_ms;
     }
     if (condition_is_expected(g, node, resource)) {
         bool is_overdue;
 
-        result->row = find_row(facts);
+        result->row = (facts & NO_REPORT) != 0 ? find_row(facts) : reported;
         result->due_ms = find_deadline_ms(g, node, resource);
         if (result->row->id == CONDITION_ROW_NO_REPORT) {
             is_overdue = node_is_silent_owner(g, node);

@@ -44,7 +44,8 @@ int condition_find_failed_probe(const struct group *g, int node, int resource)
 {
     int64_t verified_ms = g->node[node].status.resource[resource].history.verified_ms;
 
-    for (int i = 0; i < g->rules.n_probes; i++) {
+    for (uint32_t left = g->rules.resource[resource].probes; left != 0; left &= left - 1) {
+        int i = __builtin_ctz(left);
         const struct group_health *health = get_probe(g, node, resource, i);
 
         if (health != NULL && health->status == GROUP_FAIL) {
@@ -61,8 +62,8 @@ int condition_find_failed_probe(const struct group *g, int node, int resource)
 
 bool condition_has_failing_probe(const struct group *g, int node, int resource)
 {
-    for (int i = 0; i < g->rules.n_probes; i++) {
-        const struct group_health *health = get_probe(g, node, resource, i);
+    for (uint32_t left = g->rules.resource[resource].probes; left != 0; left &= left - 1) {
+        const struct group_health *health = get_probe(g, node, resource, __builtin_ctz(left));
 
         if (health != NULL && health->last == GROUP_FAIL) {
             return true;
