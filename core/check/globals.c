@@ -100,14 +100,16 @@ static int lua_local_time(lua_State *L)
 {
     static const char *const days[] = {"sun", "mon", "tue", "wed", "thu", "fri", "sat"};
     struct policy *policy = host_get_policy(L);
-    lua_Number seconds =
-        luaL_optnumber(L, 1, (lua_Number)policy->world->ops->wall_ms(policy->world) / 1000);
+    lua_Number seconds;
     struct tm local;
     time_t at;
 
+    if (lua_isnoneornil(L, 1)) {
+        memo_record_read(policy, READ_WALL_SECOND, 0, 0);
+    }
+    seconds = luaL_optnumber(L, 1, (lua_Number)policy->world->ops->wall_ms(policy->world) / 1000);
     luaL_argcheck(L, seconds >= 0 && seconds < 1e11, 1, "not a time in seconds since 1970");
     limits_charge(L, HOST_TASK_COST);
-    memo_mark_uncacheable(policy);
     at = (time_t)seconds;
     localtime_r(&at, &local);
     lua_createtable(L, 0, 8);

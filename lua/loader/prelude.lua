@@ -370,6 +370,7 @@ end
 -- Other globals that policies can use without `require` -------------------------------------------
 
 math.random = core.random
+require("guard_text").wall_by_minute = core.wall_by_minute
 require("duration").record_argument = core.note_seconds
 
 -- `require` can load a module only while the policy is being loaded, so load `windows` now if a node needs it.

@@ -304,10 +304,11 @@ function guards.within_hours(spec)
     end
     local name = ("%s to %s%s"):format(spec.from, spec.to, days and " on " .. table.concat(spec.days, ", ") or "")
     return function()
-        local offset = offset_hours and offset_hours * 3600 or local_time().utc_offset
-        local inside, s = is_in_window(wall() + offset, from, to, days)
-        if s and not spec.utc_offset and local_time(wall() + s).utc_offset ~= offset then
-            s = math.min(s, 1800 - wall() % 1800) -- Summer time begins or ends first, at a full or half hour.
+        local time = guard_text.wall_by_minute()
+        local offset = offset_hours and offset_hours * 3600 or local_time(time).utc_offset
+        local inside, s = is_in_window(time + offset, from, to, days)
+        if s and not spec.utc_offset and local_time(time + s).utc_offset ~= offset then
+            s = math.min(s, 1800 - time % 1800) -- Summer time begins or ends first, at a full or half hour.
         end
         return inside, (inside and "the time is within " or "the time is not within ") .. name, s
     end

@@ -3,6 +3,8 @@
 local guard_text = {
     where = function(_) return "?" end, -- "file:line" of a function; the policy loader sets this and the next
     lacks_return = function(_) return false end,
+    -- The prelude replaces this by a clock with which a guard's result stays cached until the next full minute.
+    wall_by_minute = function() return wall() end,
 }
 
 local calls = {} -- by guard: the name and the arguments of the function that made it; nil after loading

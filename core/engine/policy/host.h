@@ -174,6 +174,8 @@ enum host_read_kind {  /* a field that a policy can read; from READ_STATUS on, a
     READ_WITNESSED_AGE,
     READ_CONDITIONS, /* the states and conditions of the node's resources */
     READ_REQUESTED_MOVE,
+    READ_WALL_SECOND,
+    READ_WALL_MINUTE,
     READ_OPERATION,
     READ_SWITCHED_ON, /* see evidence_is_switched_on_by_others */
     READ_FAILED,      /* the set of the node's failed probes */
@@ -647,10 +649,12 @@ enum baton_err verdict_evaluate(
  * The verdict cache. Each field of the group that a verdict reads is recorded with its value, and
  * the result is reused while all these values are unchanged. Running a task invalidates the cache,
  * because the task may change the policy's variables, unless the task is pure (`pure = true` in a
- * probe). A verdict is never cached if it read the time or a random number, wrote to the log, or
- * read more than HOST_READS_MAX fields. A verdict that read an age (such as health_for) expires
+ * probe). A verdict is never cached if it read the exact time or a random number, wrote to the log,
+ * or read more than HOST_READS_MAX fields. A verdict that read an age (such as health_for) expires
  * when the clock advances; if it returned the time at which it may change, it expires then, but
  * after one second at the latest.
+ *
+ * Housekeeping that had nothing to do is skipped by the same rules.
  *
  * Verdicts may therefore read variables that tasks set, but must not set any themselves: a verdict
  * that counts its own calls would miss the cached ones. */

@@ -98,6 +98,10 @@ static uint64_t field_value(const struct policy *policy, const struct host_read 
                        group_alert_requests_move(group, read->node, FSM_RECLAIM)
                    ? text_hash(TEXT_HASH, group->alerts.why)
                    : 0;
+    case READ_WALL_SECOND:
+        return (uint64_t)policy->world->ops->wall_ms(policy->world) / 1000;
+    case READ_WALL_MINUTE:
+        return (uint64_t)policy->world->ops->wall_ms(policy->world) / 60000;
     case READ_OPERATION:
         return (uint64_t)(uintptr_t)group->operation.row * GROUP_NODES_MAX +
                (uint64_t)group->operation.node;

@@ -28,6 +28,16 @@ static int core_wall(lua_State *L)
     return 1;
 }
 
+/* Like core_wall, for a verdict that can change only at a full minute. */
+static int core_wall_by_minute(lua_State *L)
+{
+    struct policy *policy = host_get_policy(L);
+
+    memo_record_read(policy, READ_WALL_MINUTE, 0, 0);
+    lua_pushnumber(L, (lua_Number)policy->world->ops->wall_ms(policy->world) / 1000);
+    return 1;
+}
+
 /* Implements math.random: random() in [0, 1), random(n) in 1…n, random(m, n) in m…n. */
 static int core_random(lua_State *L)
 {
@@ -134,6 +144,7 @@ static void register_functions(lua_State *L)
     static const luaL_Reg functions[] = {
         {"now", core_now},
         {"wall", core_wall},
+        {"wall_by_minute", core_wall_by_minute},
         {"digest", core_digest},
         {"random", core_random},
         {"log", core_log},
