@@ -183,6 +183,9 @@ end
 
 local function run_custom_probe(p, node)
     local value, detail, measured = p.run(node)
+    if value == true and type(detail) == "string" then
+        return true, detail, measured
+    end
     local rule = "a probe must return true, false, nil or the result of a request"
     if value == nil and core.lacks_return(p.run) then
         script_values.reject_result(p.run, rule .. ", not nothing")

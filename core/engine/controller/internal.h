@@ -290,6 +290,8 @@ void schedule_status_check(struct controller *c, int node);
 void schedule_probes_now(struct controller *c, int node, uint32_t probes);
 /* Returns the `checks` of struct group_queue. */
 unsigned schedule_delayed_checks(const struct controller *c);
+/* Returns the slot of a probe or of CONTROLLER_STATUS_CHECK. There must be slots. */
+const struct schedule_slot *schedule_get_slot(const struct controller *c, int node, int probe);
 /* Runs a probe now, and repeats it rapidly until it has passed once or failed `fall` times. */
 void schedule_rapid_repeats(struct schedule_slot *slot);
 /* Runs the passing probes that connect to the node now, unless they are due within `within_ms`. */

@@ -348,15 +348,23 @@ void schedule_refresh_answers(struct controller *c, int node, int64_t within_ms)
     }
 }
 
+const struct schedule_slot *schedule_get_slot(const struct controller *c, int node, int probe)
+{
+    return &c->slot[node * (c->group->rules.n_probes + 1) + probe - CONTROLLER_STATUS_CHECK];
+}
+
 unsigned schedule_delayed_checks(const struct controller *c)
 {
     unsigned nodes = 0;
 
-    for (int i = 0; c->member != NULL && i < c->n_slots; i++) {
-        const struct schedule_slot *slot = &c->slot[i];
+    if (c->member == NULL || c->n_slots == 0) {
+        return 0;
+    }
+    for (int node = 0; node < c->group->n_nodes; node++) {
+        const struct schedule_slot *slot = schedule_get_slot(c, node, CONTROLLER_STATUS_CHECK);
 
-        if (slot->probe == CONTROLLER_STATUS_CHECK && (slot->turn.waiting || slot->delayed)) {
-            nodes |= 1u << slot->node;
+        if (slot->turn.waiting || slot->delayed) {
+            nodes |= 1u << node;
         }
     }
     return nodes;
@@ -385,10 +393,12 @@ static void refresh_external_probe(struct schedule_slot *slot)
 static void detect_stall(struct schedule_slot *slot)
 {
     struct controller *c = slot->controller;
-    struct group_event event = controller_make_event(c, GROUP_EV_AWOKE);
+    int64_t stalled_ms = world_now_ms(c->world) - slot->expected_ms;
 
-    event.u.awoke.stalled_ms = event.now_ms - slot->expected_ms;
-    if (event.u.awoke.stalled_ms >= CONTROLLER_STALL_MS && slot->expected_ms >= c->awoke_ms) {
+    if (stalled_ms >= CONTROLLER_STALL_MS && slot->expected_ms >= c->awoke_ms) {
+        struct group_event event = controller_make_event(c, GROUP_EV_AWOKE);
+
+        event.u.awoke.stalled_ms = stalled_ms;
         c->awoke_ms = event.now_ms;
         controller_handle_event(c, &event, NULL);
     }

@@ -60,10 +60,10 @@ static int64_t probe_pending_ms(const struct controller *c, int node, int probe)
                      ? 0
                      : health->run * policy_definition(c->policy)->probe[probe].every_ms;
 
-    for (int i = 0; i < c->n_slots; i++) {
-        if (c->slot[i].busy && c->slot[i].node == node && c->slot[i].probe == probe) {
-            ms += c->group->now_ms - c->slot[i].began_ms;
-        }
+    if (c->n_slots > 0) {
+        const struct schedule_slot *slot = schedule_get_slot(c, node, probe);
+
+        ms += slot->busy ? c->group->now_ms - slot->began_ms : 0;
     }
     return ms;
 }
@@ -237,7 +237,7 @@ static void assess_parts(const struct controller *c, struct controller_service *
     const struct group_node *n = &c->group->node[service->node];
     int part = find_failed_part(c, service->node);
 
-    if (part >= 0 && service->level != SERVICE_UP) {
+    if (part >= 0) {
         const struct group_health *health = &n->health.probe[part];
 
         *service = (struct controller_service){.node = service->node, .is_partial = true};
@@ -279,7 +279,7 @@ static void assess_node(const struct controller *c, int node, struct controller_
         }
     }
     assess_probes(c, false, service);
-    if (has_requirements) {
+    if (has_requirements && service->level != SERVICE_UP) {
         assess_parts(c, service);
     }
     assess_infrastructure(g, service);

@@ -76,34 +76,40 @@ static bool has_address(struct sim *sim, int node, const char *ip)
     return resource != NULL && resource->up;
 }
 
+/* Most keys differ in their first letter, and each status check compares dozens. */
+static bool is_key(const char *key, const char *name)
+{
+    return key[0] == name[0] && strcmp(key, name) == 0;
+}
+
 /* Returns the state of the word "KEY=VALUE", or NULL if it has none. */
 static const char *find_state(struct sim *sim, int node, const char *key, const char *value)
 {
     const struct sim_node *at = &sim->node[node];
 
-    if (strcmp(key, "up") == 0) {
+    if (is_key(key, "up")) {
         const struct sim_resource *resource = find_unit(at, value);
 
         return resource != NULL && is_unit_started(resource) ? "yes" : NULL;
     }
-    if (strcmp(key, "pid") == 0) {
+    if (is_key(key, "pid")) {
         long i = strtol(value, NULL, 10) - FIRST_PID;
 
         return i >= 0 && i < at->n_resources && !has_process(&at->resource[i]) ? "exited" : NULL;
     }
-    if (strcmp(key, "port") == 0) {
+    if (is_key(key, "port")) {
         int port = (int)strtol(value, NULL, 10);
 
         return at->ports_occupied || ports_find_listener(sim, node, port) != NULL ? "listens"
                                                                                   : NULL;
     }
-    if (strcmp(key, "permit") == 0) {
+    if (is_key(key, "permit")) {
         return at->has_permit ? "yes" : NULL;
     }
-    if (strcmp(key, "files") == 0) {
+    if (is_key(key, "files")) {
         return at->lacks_files ? "missing" : NULL;
     }
-    if (strcmp(key, "ip") == 0) {
+    if (is_key(key, "ip")) {
         return has_address(sim, node, value) ? "yes" : "no";
     }
     return NULL;
@@ -118,13 +124,13 @@ static void append_word(struct text_buffer *out, struct sim *sim, int node, char
     if (*value == '=') {
         *value++ = '\0';
     }
-    if (strcmp(word, "systemd") == 0) {
+    if (is_key(word, "systemd")) {
         text_append(out, "\nsystemd boot-%d started=%d", at->boots, at->reloads);
-    } else if (strcmp(word, "units") == 0) {
+    } else if (is_key(word, "units")) {
         for (int i = 0; i < at->n_resources; i++) {
             append_unit(out, &at->resource[i]);
         }
-    } else if (strcmp(word, "unit") == 0) {
+    } else if (is_key(word, "unit")) {
         append_named_unit(out, sim, node, value);
     } else if ((state = find_state(sim, node, word, value)) != NULL) {
         text_append(out, "\n%s=%s %s", word, value, state);

@@ -241,6 +241,18 @@ TEST(postfix_reevaluates_nothing_in_a_quiet_minute)
     tear_down();
 }
 
+TEST(unchanged_status_is_not_parsed_again)
+{
+    int64_t before;
+
+    set_up();
+    start_postfix_hot_standby();
+    before = policy_get_usage(controller_policy(controller)).instructions;
+    sim_run_until(sim, 120000);
+    ck_assert_int_lt(policy_get_usage(controller_policy(controller)).instructions - before, 20000);
+    tear_down();
+}
+
 TEST(postfix_with_short_timings_moves_within_a_second_and_repairs_the_old_owner)
 {
     set_up();

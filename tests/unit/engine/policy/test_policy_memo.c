@@ -1,6 +1,7 @@
 /* Tests the cache of policy verdicts. A verdict is re-evaluated only if a value that it read has
  * changed, if policy code has run that may have changed its variables, or if it used a volatile
  * value such as the time. The tests count the entries into Lua. */
+#include "engine/policy/host.h"
 #include "fixtures/simulated/policy_fake.h"
 #include "unit.h"
 
@@ -233,6 +234,34 @@ TEST_EACH(verdict_that_uses_time_random_or_log_is_not_cached, COUNT(never))
     load_guard(function);
     ck_assert_int_eq(evaluate_guard(0), 1);
     ck_assert_int_eq(evaluate_guard(0), 1);
+}
+
+static int64_t wall_clock_ms;
+
+static int64_t read_wall_clock(struct world *world)
+{
+    (void)world;
+    return wall_clock_ms;
+}
+
+TEST(time_window_is_cached_until_the_minute_changes)
+{
+    static struct world_ops ops;
+
+    load_guard("within_hours { from = '00:01', to = '00:02', utc_offset = 0 }");
+    ops = *fake_policy->world->ops;
+    ops.wall_ms = read_wall_clock;
+    fake_policy->world->ops = &ops;
+    ck_assert_int_eq(evaluate_guard(0), 1);
+    wall_clock_ms = 59999;
+    ck_assert_int_eq(evaluate_guard(0), 0);
+    ck_assert_int_eq(verdict.answer, GROUP_NO);
+    wall_clock_ms = 60000;
+    ck_assert_int_eq(evaluate_guard(0), 1);
+    ck_assert_int_eq(verdict.answer, GROUP_YES);
+    wall_clock_ms = 30000; /* The clock is set back. */
+    ck_assert_int_eq(evaluate_guard(0), 1);
+    ck_assert_int_eq(verdict.answer, GROUP_NO);
 }
 
 /* A policy whose custom probe changes a variable that `health` reads. */
