@@ -16,6 +16,11 @@ static json_t *kill_service(const struct site *site)
     return json_pack("[s,s]", "crash_service", site->node[0].name);
 }
 
+static json_t *hang_service(const struct site *site)
+{
+    return json_pack("[s,s]", "hang_service", site->node[0].name);
+}
+
 static json_t *kill_server(const struct site *site)
 {
     return json_pack("[s,s]", "crash", site->node[0].name);
@@ -66,6 +71,7 @@ static const struct {
     const char *if_impossible;
 } failures[] = {
     {"service dies", kill_service, NULL},
+    {"service hangs", hang_service, NULL},
     {"server dies", kill_server, NULL},
     {"network splits", split_network, NULL},
     {"share hangs", hang_share, "the group has no share"},
@@ -83,12 +89,14 @@ json_t *dry_run_failures(struct simulation *simulation, struct baton_error *erro
         json_t *row = json_pack(
             "{s:s,s:o*,s:s*}", "failure", failures[i].name, "events", events, "brief",
             failures[i].if_impossible);
+        bool needs_service =
+            failures[i].make_events == kill_service || failures[i].make_events == hang_service;
         struct baton_error problem = {0};
 
         json_array_append_new(rows, row);
         dry_run.events = events;
         report = events != NULL ? dry_run_play(&dry_run, &problem) : NULL;
-        if (problem.code == BATON_INVALID && failures[i].make_events == kill_service) {
+        if (problem.code == BATON_INVALID && needs_service) {
             json_object_set_new(row, "brief", json_string("the group has no service"));
         } else if (problem.code != BATON_OK) {
             *error = problem;

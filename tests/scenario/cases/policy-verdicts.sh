@@ -17,6 +17,15 @@ for own in '' 'resources = { require("systemd").unit { "db", port = 5432 } },'; 
     grep -q 'lua: loads, but leaves the service down' output || fail "wrong verdict: $(cat output)"
 done
 
+configure - <<'END'
+return policy {
+    resources = { systemd.unit { "db", port = 5432, expect = "ok" } },
+    health = function(node) return node.ssh.ok, "the login decides" end,
+}
+END
+check_policy >output
+grep -q 'warning: if the service hangs' output || fail "a health that ignores the service passes: $(cat output)"
+
 # Only the settings of the second group lead to the mistake.
 configure - <<'END'
 require("settings").declare { wrong = false }
