@@ -284,6 +284,23 @@ enum baton_err loader_read_cached(
     return err;
 }
 
+bool loader_has_string(const struct loader_cache *cache, const char *word)
+{
+    char *in_double = text_format_alloc("\"%s\"", word),
+         *in_single = text_format_alloc("'%s'", word);
+    bool found = false;
+
+    for (const struct loader_file *file = cache->files; file != NULL && !found;
+         file = file->hh.next) {
+        if (strncmp(file->key, POLICY_PATH, strlen(POLICY_PATH)) == 0) {
+            found = strstr(file->text, in_double) != NULL || strstr(file->text, in_single) != NULL;
+        }
+    }
+    free(in_double);
+    free(in_single);
+    return found;
+}
+
 void loader_clear_cache(struct loader_cache *cache)
 {
     struct loader_file *file = cache->files, *next;

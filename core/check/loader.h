@@ -25,6 +25,9 @@ void loader_clear_cache(struct loader_cache *cache);
 /* Frees only the bytecode. The files remain, so that a dry run loads what the daemon has loaded. */
 void loader_trim_cache(struct loader_cache *cache);
 
+/* Returns true if one of the administrator's files in the cache has `word` in quotes. */
+bool loader_has_string(const struct loader_cache *cache, const char *word);
+
 struct loader_options {
     struct loader_cache *cache; /* may be NULL */
     const char *file;

@@ -4,6 +4,7 @@
 #include "base/text_json.h"
 #include "check/baseline.h"
 #include "check/dry_run/dry_run.h"
+#include "check/hook_folders.h"
 #include "check/readiness_facts.h"
 
 #include <stdio.h>
@@ -13,6 +14,22 @@
 
 #define PROBES_SETTLE_MS 30000
 #define CPU_MAX_S        2 /* CPU time limit of the planned move */
+
+static void warn_stray_folder(void *arg, const char *folder, const char *text)
+{
+    const struct policy_trial_setup *setup = arg;
+
+    (void)folder;
+    setup->found(setup->arg, setup->simulation->config->file, 1, text);
+}
+
+static void warn_stray_hooks(struct policy_trial_setup setup, struct policy_trial *out)
+{
+    if (setup.simulation->config != NULL) {
+        out->warnings += hook_folders_find_stray(
+            setup.simulation->config, setup.simulation->policy_file, warn_stray_folder, &setup);
+    }
+}
 
 static void warn_missing_hooks(const struct policy_trial_setup *setup, struct policy_trial *out)
 {
@@ -228,6 +245,7 @@ enum baton_err policy_trial_run(
     }
     out->warnings = lint_policy(out->policy, setup->found, setup->arg);
     warn_missing_hooks(setup, out);
+    warn_stray_hooks(*setup, out);
     out->failures = dry_run_failures(setup->simulation, error);
     if (out->failures == NULL) {
         return error->code;

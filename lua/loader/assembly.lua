@@ -35,13 +35,29 @@ local function add_fences(list, spec)
     end
 end
 
+-- The engine gives a guard the node that takes over. Those of a planned move are about the node that is left.
+local function for_active_node(guard)
+    local checked = guards.all(guard)
+    return function(_, view)
+        if not view.active_node then
+            return false, "nobody owns the group"
+        end
+        return checked(view.active_node, view)
+    end
+end
+
 -- Adds to each transition its text, the runtime's checks, and the default policy's guard for the case of an error.
 local function complete_transitions(list, transitions, only_if)
     local checks, delay = move_checks.make(list), list.settings.fail_after
     for _, t in ipairs(transitions) do
-        t.when = conditions.apply(t.when, t.only_if, only_if)
-        t.name, t.only_if = nil, nil
+        local reason = t.when
+        t.when = conditions.apply(reason, t.only_if, only_if)
         t.helps, t.condition = checks[t.to], guard_text.format(t.when)
+        if t.from == "Active" then
+            t.reason, t.reason_text = reason, guard_text.format(reason)
+            t.when = conditions.apply(for_active_node(conditions.apply(reason, t.only_if)), only_if)
+        end
+        t.name, t.only_if = nil, nil
         t.only_waits = t.to == "FailingOver" and guard_text.only_waits(t.when)
         if t.from == "Standby" then
             t.fallback = guards.all(guards.active_unhealthy_for(delay), guards.witness_delay(WITNESS_DELAY))

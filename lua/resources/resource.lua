@@ -63,6 +63,7 @@ resource.configure {
 ---@field parse? fun(output: string): ResourceStatus?  a parser for a status command with another output format
 ---@field explain? Command  a command that prints why a start has failed
 ---@field start_hook? string    the programs in hooks/NAME.d run before each start, and their failure fails the start
+---@field before_start? string  a shell command that runs on the node before each start; its failure fails the start
 ---@field before_stop? fun(node: Node)  runs before the stop command, and may wait
 ---@field after_stop? fun(node: Node)   runs when the resource is proven stopped, and may wait
 ---@field start_timeout? Duration seconds; set it only if configured, because it overrides a timeout that the status
@@ -94,7 +95,7 @@ resource.configure {
 
 local KEYS = {
     kind = "string", name = "string", system = "string", sim_name = "string", start = "command", stop = "command",
-    start_hook = "string", recycle = "command",
+    start_hook = "string", before_start = "string", recycle = "command",
     kill = "command", status = "command", parse = "function", explain = "command", before_stop = "function",
     after_stop = "function", start_timeout = "duration", stop_timeout = "duration", address = "boolean",
     exclusive = "boolean", stops_first = "boolean", port = "number", expect = "string", shared_port = "boolean",
@@ -105,7 +106,7 @@ local KEYS = {
 
 -- The options that every kind of resource accepts from a policy.
 local OPTIONS = { "port", "expect", "shared_port", "probes", "check", "start_timeout", "stop_timeout",
-    "start_hook" }
+    "start_hook", "before_start" }
 
 local function join_keys(set)
     return table.concat(tables.list_keys(set), ", ")
@@ -143,8 +144,8 @@ end
 
 --- Creates a resource from its start, stop and status commands. Raises an error for a missing, unknown or wrong field.
 ---@param spec ResourceSpec
----@param options? table  the user's options: port, expect, shared_port, probes, check, start_hook, start_timeout
----   and stop_timeout override those of `spec`
+---@param options? table  the user's options: port, expect, shared_port, probes, check, start_hook, before_start,
+---   start_timeout and stop_timeout override those of `spec`
 ---@return Resource
 function resource.new(spec, options)
     local r = tables.merge({}, spec)
@@ -169,6 +170,9 @@ function resource.new(spec, options)
     r.exclusive = r.exclusive ~= false
     if r.exclusive then
         r.recycle = nil
+    elseif r.before_start then
+        error(("resource %s may run on two nodes, so before-start could touch data that is in use; remove it")
+            :format(r.name), 0)
     end
     r.start = normalize_command(r.start, r.sim_name .. ".start")
     r.stop = normalize_command(r.stop, r.sim_name .. ".stop")
@@ -202,7 +206,7 @@ function resource.is_resource(value)
 end
 
 local COMMON_ATTRIBUTES = { port = "integer", expect = "string", shared_port = "boolean", check = "string",
-    start_timeout = "duration", stop_timeout = "duration" }
+    before_start = "string", start_timeout = "duration", stop_timeout = "duration" }
 
 local function unless_negative(number)
     if number and number >= 0 then
@@ -400,6 +404,20 @@ local function call_with_timeout(timeout, operation, ...)
     return outcome[1], outcome[2]
 end
 
+-- The command may delete a lock, so it runs only while nothing of the resource is left. Results: as of resource.start.
+local function run_before_start(r, node, timeout)
+    local status, why = request_status(r, node)
+    if not status then
+        return nil, why
+    elseif status.state ~= "stopped" then
+        log(("before-start is skipped on %s, because %s is %s"):format(node.name, r.name, status.state))
+        return true
+    end
+    local result = node:exec { command = remote.command_line(r.before_start), effect = "before_start",
+        summary = r.before_start .. "  # before_start", timeout = timeout }
+    return remote.to_outcome(resource.await_timeout(result, timeout), "before-start")
+end
+
 --- Runs the start command, then polls until the resource is running or has failed. Waits.
 ---@param r Resource
 ---@param node Node
@@ -415,6 +433,12 @@ function resource.start(r, node, timeout, is_ready)
     local hooks = r.start_hook and hook(r.start_hook).run(node)
     if hooks and not hooks.ok then
         return false, ("the hook %s has failed: %s"):format(r.start_hook, hooks.detail)
+    end
+    if r.before_start then
+        local done, why = run_before_start(r, node, timeout)
+        if not done then
+            return done, why
+        end
     end
     local sent, why, first = run_command(r, "start", node, timeout)
     if sent == nil then

@@ -60,7 +60,7 @@ local function make_isolation_guard(list)
     return isolation.not_isolated(list.uplink, heartbeat)
 end
 
---- Returns the check of a move, which is like a guard, for the states FailingOver and FailingBack.
+--- Returns the check of a move, which is like a guard, for the states FailingOver, FailingBack and Standby.
 ---@param list ResourceList
 ---@return table<string, Guard>
 function move_checks.make(list)
@@ -69,6 +69,7 @@ function move_checks.make(list)
     return {
         FailingOver = guards.all(make_failover_guard(list), no_outage, not_isolated, is_silence_decided),
         FailingBack = guards.all(no_outage, not_isolated),
+        Standby = guards.all(no_outage, not_isolated),
     }
 end
 

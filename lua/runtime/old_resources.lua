@@ -445,7 +445,11 @@ function Old:start_recorded(i, timeout, is_ready)
     for _, entry in ipairs(self.slots[i]) do
         if is_in_use(entry) then
             local has_probes = entry.index == i
-            done, why = resource.start(entry.resource, self.node, timeout, has_probes and is_ready)
+            local r = tables.merge({ original = entry.resource }, entry.resource)
+            if has_probes then
+                r.before_start = self.list[i].before_start
+            end
+            done, why = resource.start(r, self.node, timeout, has_probes and is_ready)
             if not done then
                 self.start_failed = done == false
                 break

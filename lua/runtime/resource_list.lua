@@ -102,6 +102,10 @@ function List:collect_judged()
     end
     local copies = {}
     for name, r in pairs(self.services) do
+        if r.before_start then
+            error(("the required service %s runs on all nodes, so before-start could touch data that is in use; use"
+                .. " ExecStartPre in its unit"):format(r.name), 0)
+        end
         if not copies[r] then
             copies[r] = tables.merge({ probe_names = {}, is_required = true, original = r,
                 restart_deadline = self.restart_deadline or SERVICE_RESTART }, r)

@@ -43,6 +43,9 @@ local function append_start(lines, variables, i, r)
     if r.start_hook then
         append_call(lines, "echo", ("warning: the hook %s needs the controller, and is not run"):format(r.start_hook))
     end
+    if r.before_start then -- Only a controller can prove that no other server uses the data.
+        append_call(lines, "echo", "warning: a rescue does not run the before-start command: " .. r.before_start)
+    end
     if is_address(r) then
         append_call(lines, "add_address", r.start.address, r.start.interface, r.start.label or "")
     elseif stop_list.is_standalone(r.start) then

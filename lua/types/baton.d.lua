@@ -128,9 +128,9 @@ param = {}
 
 --- An automatic move, in the policy key `transitions`.
 ---@class Transition
----@field from "Standby"|"Degraded"  the state of the node that takes over. "Degraded" is the last resort: it applies
----   only while the service is down
----@field to "FailingOver"|"FailingBack"  "FailingBack" is a planned move, which hooks can veto
+---@field from "Standby"|"Degraded"|"Active"  the state of the node that the guards get. "Degraded" is the last resort:
+---   it applies only while the service is down. "Active" is a planned move off that node, with to = "Standby"
+---@field to "FailingOver"|"FailingBack"|"Standby"  hooks can veto all but "FailingOver"
 ---@field when? Guard  a guard: a function(node, group) that returns true or false, a reason, and the seconds after which
 ---   to call it again
 ---@field only_if? Guard|table<string|integer, Guard|false>  a further guard, which adds to those of the base

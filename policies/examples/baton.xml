@@ -6,6 +6,12 @@
     <node name="server01" address="10.9.0.1"><ssh/></node>
     <node name="server02" address="10.9.0.2"><ssh/></node>
   </group>
+  <group name="leave-for-reboot">
+    <resources><address ip="10.9.0.120/24" interface="eth0"/> <unit name="tickets.service" port="9100"/></resources>
+    <policy file="leave-for-reboot.lua"/>
+    <node name="server01" address="10.9.0.1"><ssh/></node>
+    <node name="server02" address="10.9.0.2"><ssh/></node>
+  </group>
   <group name="queue-length">
     <resources><address ip="10.9.0.102/24" interface="eth0"/> <unit name="shop.service" port="9082"/></resources>
     <policy file="queue-length.lua"/>

@@ -159,6 +159,23 @@ static enum kind classify_notice(const struct group *g, const struct group_recor
     }
 }
 
+/* The policy repeats a vetoed move. Such a try is planned work only once it has passed the vetoes.
+ */
+static enum kind classify_record(const struct group *g, const struct group_record *record)
+{
+    bool is_retry = is_planned_move(&g->move) && !g->move.by_operator && g->planned.failed > 0;
+    bool begins_move =
+        record->notice == GROUP_NOTICE_FAILOVER || record->notice == GROUP_NOTICE_FAILBACK;
+
+    if (record->kind == GROUP_REC_STEP_END) {
+        return is_retry ? PLANNED : NO_INCIDENT;
+    }
+    if (record->kind != GROUP_REC_NOTICE) {
+        return NO_INCIDENT;
+    }
+    return is_retry && begins_move ? NO_INCIDENT : classify_notice(g, record);
+}
+
 /* Returns true for the result of something that Baton or an operator has done. */
 static bool is_action(const struct group_record *record)
 {
@@ -196,10 +213,10 @@ void incident_add_record(
 {
     const struct group *g = controller_group(controller);
     bool is_notice = record->kind == GROUP_REC_NOTICE;
-    enum kind kind = is_notice ? classify_notice(g, record) : NO_INCIDENT;
+    enum kind kind = classify_record(g, record);
     bool is_move =
         record->notice == GROUP_NOTICE_FAILOVER || record->notice == GROUP_NOTICE_REMEDIATION;
-    const char *cause = is_move ? g->move.why : record->text;
+    const char *cause = is_move || !is_notice ? g->move.why : record->text;
     char text[CONTROLLER_RECORD_TEXT_MAX];
     json_t *incident, *entry;
 

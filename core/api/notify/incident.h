@@ -4,7 +4,7 @@
  *             beginning, one at its end, and one in between if a person must act
  *   risk      the service runs, but could not fail over. Likewise, if it lasts. The server of a
  *             failure is no new risk: the failure's last message has said that it needs a repair
- *   planned   an operator's work, or a failback. One message afterwards
+ *   planned   an operator's work, a failback or a policy's planned move. One message afterwards
  *
  * Groups share an incident if it is about the same server. The open incidents are a JSON array,
  * which the caller owns and saves. Times are wall times in ms, because they must survive a reboot.

@@ -421,9 +421,13 @@ static json_t *reasons_to_json(const struct controller *controller)
 
     for (i = 0; i < n && i < WHY_MAX; i++) {
         const struct controller_verdict *why = &list[i];
+
+        if (why->from == FSM_ACTIVE && group->owner == GROUP_NOBODY) {
+            continue;
+        }
         json_t *object = json_object();
 
-        set_node(object, "node", group, why->node);
+        set_node(object, "node", group, why->from == FSM_ACTIVE ? group->owner : why->node);
         set_string(object, "from", fsm_state_name(why->from));
         set_string(object, "to", fsm_state_name(why->to));
         set_string(object, "wants", group_answer_name(why->answer));

@@ -75,6 +75,42 @@ static bool evaluate_remediations(struct controller *c)
     return false;
 }
 
+/* Returns true, with an explanation, if the policy has or may have a reason to leave `node`. Such a
+ * node gets no planned move and no failback. */
+static bool has_reason_to_leave(struct controller *c, int node, char text[GROUP_TEXT_MAX])
+{
+    const struct group *g = c->group;
+
+    for (int t = 0; t < g->rules.n_transitions; t++) {
+        struct policy_verdict reason;
+
+        if (g->rules.transition[t].on != FSM_RELEASED) {
+            continue;
+        }
+        policy_evaluate_reason(c->policy, t, node, &reason);
+        schedule_reevaluation(c, &reason);
+        if (reason.answer != GROUP_NO) {
+            snprintf(
+                text, GROUP_TEXT_MAX, "the policy %s a reason to leave %.63s: %.120s",
+                reason.answer == GROUP_YES ? "has" : "may have", g->node[node].name, reason.why);
+            text_repair_utf8(text);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Lets the reason of a planned move confirm and explain its true guard. */
+static void apply_reason(struct controller *c, struct controller_verdict *why)
+{
+    struct policy_verdict reason;
+
+    policy_evaluate_reason(c->policy, why->transition, c->group->owner, &reason);
+    why->answer = reason.answer;
+    snprintf(why->why, sizeof why->why, "planned by the policy, because %.160s", reason.why);
+    text_repair_utf8(why->why);
+}
+
 /* Proposes the move of a true guard, unless the runtime objects. Returns true if it has begun. */
 static bool propose_move(struct controller *c, struct controller_verdict *why)
 {
@@ -82,6 +118,9 @@ static bool propose_move(struct controller *c, struct controller_verdict *why)
     struct baton_error error = {BATON_OK, ""};
     struct policy_verdict helps;
 
+    if (why->from == FSM_ACTIVE && has_reason_to_leave(c, why->node, why->legal)) {
+        return false;
+    }
     policy_evaluate_move(c->policy, why->transition, why->node, &helps);
     schedule_reevaluation(c, &helps);
     if (helps.answer != GROUP_YES) {
@@ -119,6 +158,13 @@ static struct controller_verdict *evaluate_guard(struct controller *c, int trans
     if (awaits_failback && group_is_unrepaired(c->group, node)) {
         snprintf(why->why, sizeof why->why, "an unrepaired node gets no automatic failback");
         why->again_ms = GROUP_NEVER_MS;
+    }
+    if (why->to == FSM_FAILING_BACK && has_reason_to_leave(c, node, why->why)) {
+        why->answer = GROUP_NO;
+        why->again_ms = GROUP_NEVER_MS;
+    }
+    if (why->from == FSM_ACTIVE && why->answer == GROUP_YES) {
+        apply_reason(c, why);
     }
     return why;
 }

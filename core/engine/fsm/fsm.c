@@ -245,10 +245,14 @@ enum baton_err fsm_find_event(
         *event = FSM_RECLAIM;
         return BATON_OK;
     }
+    if (from == FSM_ACTIVE && to == FSM_STANDBY) {
+        *event = FSM_RELEASED;
+        return BATON_OK;
+    }
     return baton_fail(
         error, BATON_REFUSED,
-        "%s → %s is %s; a policy can ask for Standby → FailingOver, Degraded → FailingOver and "
-        "Standby → FailingBack",
+        "%s → %s is %s; a policy can ask for Standby → FailingOver, Degraded → FailingOver, "
+        "Standby → FailingBack and Active → Standby",
         fsm_state_name(from), fsm_state_name(to),
         fsm_edge_exists(from, to) ? "a transition that Baton makes by itself"
                                   : "not a transition of the state machine");

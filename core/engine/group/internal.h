@@ -292,6 +292,8 @@ void intent_end_move(struct group *g, struct group_effects *fx, bool fulfilled, 
 void intent_resolve_move(
     struct group *g, struct group_effects *fx, const struct decision_row *row,
     const struct situation_facts *facts);
+/* Returns the intent with which a transition of the policy moves the service to `target`. */
+struct group_intent intent_from_transition(const struct group *g, int transition, int target);
 bool intent_is_planned(const struct group *g);
 bool intent_involves_node(const struct group *g, int node);
 

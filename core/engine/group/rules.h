@@ -97,8 +97,9 @@ struct group_remediation_rules {
 /* An automatic move of the policy. Its guard decides when the move happens. */
 struct group_transition {
     enum fsm_state from, to; /* from FSM_DEGRADED also matches a node of unknown health */
-    enum fsm_event on; /* the kind of move: FSM_PROMOTE (failover) or FSM_RECLAIM (failback) */
-    bool only_waits;   /* the guard is certain to become true while the service is down */
+    enum fsm_event
+        on;          /* FSM_PROMOTE: failover; FSM_RECLAIM: failback; FSM_RELEASED: planned move */
+    bool only_waits; /* the guard is certain to become true while the service is down */
     char name[2 * GROUP_NAME_MAX]; /* for the history: "Standby → FailingOver, shop.lua:12" */
 };
 

@@ -93,6 +93,10 @@ static void format_action(const struct group *g, const struct group_move *move, 
     case GROUP_MOVE_EVICT:
         FORMAT_TEXT(what, "stopped the service on %s", target);
         break;
+    case GROUP_MOVE_MANUAL:
+        FORMAT_TEXT(
+            what, "made a planned move from %s to %s", group_node_name(g, move->from), target);
+        break;
     default:
         if (move->from == GROUP_NOBODY) {
             FORMAT_TEXT(

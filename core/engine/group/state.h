@@ -220,10 +220,10 @@ static inline bool group_node_is_clear(const struct group_node *node)
 
 enum group_move_kind {
     GROUP_MOVE_NONE = 0,
-    GROUP_MOVE_FAILOVER, /* the owner has failed, or the group has no owner */
-    GROUP_MOVE_FAILBACK, /* from a healthy owner to a preferred node */
-    GROUP_MOVE_MANUAL,   /* an operator moves the service from a healthy owner to a healthy node */
-    GROUP_MOVE_RESTORE,  /* restart the service on the owner, which does not serve */
+    GROUP_MOVE_FAILOVER,    /* the owner has failed, or the group has no owner */
+    GROUP_MOVE_FAILBACK,    /* from a healthy owner to a preferred node */
+    GROUP_MOVE_MANUAL,      /* an operator or the policy moves the service off a healthy owner */
+    GROUP_MOVE_RESTORE,     /* restart the service on the owner, which does not serve */
     GROUP_MOVE_REMEDIATION, /* one remediation on one node */
     GROUP_MOVE_EVICT,       /* stop a node that runs an unexpected instance */
     GROUP_MOVE_START,       /* first start of the group, on the preferred healthy node */
@@ -298,6 +298,13 @@ struct group_intent {
     bool by_operator;
     bool fences; /* fence drill: fence the active node instead of stopping it; not persistent */
     bool forced; /* --force: an active node that can't be stopped is fenced; not persistent */
+};
+
+/* The policy's recent planned moves, which delay its next one (intent.c). Not persistent. */
+struct group_planned {
+    int done;         /* completed moves by Active → Standby */
+    int failed;       /* consecutive tries that were vetoed or have failed, including failbacks */
+    int64_t after_ms; /* no move by Active → Standby before this time */
 };
 
 /* The remediation that the policy has proposed. It is valid for one call of group_process_event. */
@@ -405,6 +412,7 @@ struct group {
     uint32_t forced_failed; /* bit set of the probes that had failed before the forced move */
     uint32_t forced_unprobed;  /* bit set of the forced node's probes without a result yet */
     int64_t failback_after_ms; /* no failback before this time, after a failed planned move */
+    struct group_planned planned;
     struct group_intent intent;
     struct group_repair repair;
     struct group_operation operation;

@@ -222,7 +222,8 @@ enum host_verdict {
     HOST_HEALTH_VERDICT = 0,
     HOST_GUARD_VERDICT,
     HOST_WHEN_VERDICT,
-    HOST_MOVE_VERDICT, /* the runtime's objections to the move of a transition */
+    HOST_REASON_VERDICT, /* `when` of a planned move, without its further conditions */
+    HOST_MOVE_VERDICT,   /* the runtime's objections to the move of a transition */
 };
 
 /* Lua functions that prelude.lua exports to the C code, besides those that run tasks (enum
@@ -299,6 +300,7 @@ struct policy {
     int guard_ref[GROUP_TRANSITIONS_MAX], helps_ref[GROUP_TRANSITIONS_MAX];
     int fallback_ref[GROUP_TRANSITIONS_MAX]; /* the guard that counts after an error, or LUA_NOREF
                                               */
+    int reason_ref[GROUP_TRANSITIONS_MAX];   /* only for planned moves */
     int fence_ref[GROUP_ACTIONS_MAX];
     struct host_location probe_place[GROUP_PROBES_MAX], remediation_place[GROUP_ACTIONS_MAX];
     int remediation_when_ref[GROUP_ACTIONS_MAX], remediation_run_ref[GROUP_ACTIONS_MAX];

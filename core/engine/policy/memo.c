@@ -162,7 +162,7 @@ void memo_mark_uncacheable(struct policy *policy)
 
 void memo_init(struct policy *policy)
 {
-    int verdicts = 1 + 2 * policy->table.rules.n_transitions + policy->table.rules.n_remediations;
+    int verdicts = 1 + 3 * policy->table.rules.n_transitions + policy->table.rules.n_remediations;
 
     policy->memo =
         memory_calloc((size_t)verdicts * (size_t)policy->site->n_nodes, sizeof policy->memo[0]);
@@ -171,7 +171,7 @@ void memo_init(struct policy *policy)
 
 void memo_fini(struct policy *policy)
 {
-    int verdicts = 1 + 2 * policy->table.rules.n_transitions + policy->table.rules.n_remediations;
+    int verdicts = 1 + 3 * policy->table.rules.n_transitions + policy->table.rules.n_remediations;
 
     for (int i = 0; policy->memo != NULL && i < verdicts * policy->site->n_nodes; i++) {
         memory_free(policy->memo[i].read);
@@ -197,8 +197,11 @@ struct host_memo *memo_find(struct policy *policy, enum host_verdict verdict, in
     case HOST_MOVE_VERDICT:
         row = 1 + policy->table.rules.n_transitions + index;
         break;
-    case HOST_WHEN_VERDICT:
+    case HOST_REASON_VERDICT:
         row = 1 + 2 * policy->table.rules.n_transitions + index;
+        break;
+    case HOST_WHEN_VERDICT:
+        row = 1 + 3 * policy->table.rules.n_transitions + index;
         break;
     }
     return &policy->memo[row * policy->site->n_nodes + node];

@@ -106,6 +106,7 @@ struct policy_transition {
     const char *file;
     int line;
     const char *condition; /* the guard as text: "active_unhealthy_for(6)" */
+    const char *reason;    /* `when` of a planned move as text; otherwise NULL */
 };
 
 struct policy_resource {
@@ -182,6 +183,11 @@ enum baton_err policy_evaluate_health(
 enum baton_err policy_evaluate_guard(
     struct policy *policy, int index, int node, struct policy_verdict *verdict,
     struct baton_error *error);
+
+/* Evaluates whether the reason of the planned move `index` holds on `node`, which may be a standby.
+ * The answer is UNSURE while a probe that the reason reads is undecided, and NO after an error. */
+void policy_evaluate_reason(
+    struct policy *policy, int index, int node, struct policy_verdict *verdict);
 
 /* Evaluates whether the runtime has fresh evidence that the move of transition `index` would help.
  */

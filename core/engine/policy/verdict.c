@@ -331,6 +331,52 @@ static enum baton_err evaluate_remediation(
     return BATON_OK;
 }
 
+/* Returns true if a probe that the last function has read on the node is about to change. */
+static bool has_changing_probe(struct policy *policy, int node)
+{
+    for (int i = 0; i < policy->table.rules.n_probes; i++) {
+        const struct group_health *health = &policy->group->node[node].health.probe[i];
+
+        if ((policy->read[node] >> i & 1) != 0) {
+            memo_record_read(policy, READ_LAST, node, i);
+            if (health->last != health->status) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static enum baton_err evaluate_reason(
+    struct policy *policy, int ref, int node, struct policy_verdict *verdict,
+    struct baton_error *error)
+{
+    enum baton_err err =
+        compute_verdict(policy, "a transition's `when`", ref, node, verdict, error);
+    struct tally tally;
+
+    if (err != BATON_OK) {
+        return err;
+    }
+    tally_probes(policy, node, &tally);
+    bool holds = verdict->answer == GROUP_YES;
+    bool is_proven = holds && tally.failed > 0;
+    bool is_undecided = tally.unknown > 0 || has_changing_probe(policy, node);
+
+    verdict->answer = holds ? GROUP_YES : GROUP_NO;
+    if (is_undecided && !is_proven) {
+        verdict->answer = GROUP_UNSURE;
+        text_copy(
+            verdict->why, sizeof verdict->why,
+            tally.unknown > 0 ? tally.words : "a probe needs more results");
+    } else if (verdict->why[0] == '\0') {
+        text_copy(verdict->why, sizeof verdict->why, tally.words);
+    }
+    set_default_reason(
+        policy, node, "the guard returned true", "the guard returned false", verdict);
+    return BATON_OK;
+}
+
 struct function {
     enum baton_err (*evaluate)(
         struct policy *, int ref, int node, struct policy_verdict *, struct baton_error *);
@@ -347,6 +393,9 @@ static struct function find_function(const struct policy *policy, enum host_verd
     case HOST_GUARD_VERDICT:
         return (struct function){evaluate_guard, HOST_GUARDS + i, policy->guard_ref[i],
                                  policy->fallback_ref[i]};
+    case HOST_REASON_VERDICT:
+        return (struct function){evaluate_reason, HOST_GUARDS + i, policy->reason_ref[i],
+                                 LUA_NOREF};
     case HOST_WHEN_VERDICT:
         return (struct function){evaluate_remediation, HOST_WHENS + i,
                                  policy->remediation_when_ref[i], LUA_NOREF};
@@ -368,7 +417,10 @@ static bool call_with_fallback(
         policy->limits.account = f->account;
         policy->wrong_result = false; /* Only here: the fallback must not hide the mistake. */
         if (f->evaluate(policy, f->ref, node, verdict, &error) == BATON_OK) {
-            errors_record(policy, f->account, node, NULL);
+            /* A reason is only a part of its guard, whose error may remain. */
+            if (f->evaluate != evaluate_reason) {
+                errors_record(policy, f->account, node, NULL);
+            }
             return true;
         }
         errors_record(policy, f->account, node, &error);
@@ -411,6 +463,12 @@ enum baton_err verdict_evaluate(
     }
     last = errors_last(policy, find_function(policy, kind, index).account);
     return baton_fail(error, last->code, "%s", last->text);
+}
+
+void policy_evaluate_reason(
+    struct policy *policy, int index, int node, struct policy_verdict *verdict)
+{
+    verdict_evaluate(policy, HOST_REASON_VERDICT, index, node, verdict, NULL);
 }
 
 void policy_evaluate_move(

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "check/certificate_expiry.h"
 #include "check/etcd_placement.h"
+#include "check/hook_folders.h"
 #include "check/loader.h"
 #include "check/readiness_facts.h"
 #include "config/config.h"
@@ -266,6 +267,14 @@ static void check_group(
     policy_free(policy);
 }
 
+static void print_stray_folder(void *arg, const char *folder, const char *text)
+{
+    const struct config *config = arg;
+
+    (void)folder;
+    fprintf(stderr, "%s: warning: %s\n", config->file, text);
+}
+
 enum baton_err check_configuration(
     const char *file, const char *node, const char *running, struct baton_error *error)
 {
@@ -296,6 +305,7 @@ enum baton_err check_configuration(
         check_unprivileged(file, node);
     }
     check_certificates(&check);
+    hook_folders_find_stray(config, NULL, print_stray_folder, config);
     *error = (struct baton_error){0};
     for (i = 0; i < config->n_groups; i++) {
         check_group(&check, &config->group[i], error);

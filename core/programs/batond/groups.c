@@ -1,6 +1,7 @@
 /* Adds and removes the groups that this daemon monitors, with their policies and saved state. */
 #include "base/memory.h"
 #include "base/text.h"
+#include "check/hook_folders.h"
 #include "check/loader.h"
 #include "check/readiness_facts.h"
 #include "engine/pool/pool.h"
@@ -242,6 +243,12 @@ static enum baton_err add_all_groups(struct daemon *daemon, struct baton_error *
     return err;
 }
 
+static void log_stray_folder(void *daemon, const char *folder, const char *text)
+{
+    (void)folder;
+    daemon_log(daemon, WORLD_WARNING, NULL, "%s", text);
+}
+
 enum baton_err daemon_start_groups(struct daemon *daemon, struct baton_error *error)
 {
     const struct config *config = daemon->config->config;
@@ -250,6 +257,7 @@ enum baton_err daemon_start_groups(struct daemon *daemon, struct baton_error *er
     if (err == BATON_OK) {
         err = check_policy_files(config, error);
     }
+    hook_folders_find_stray(config, NULL, log_stray_folder, daemon);
     if (err == BATON_OK && config->pool != NULL && !daemon->setup.shadow) {
         pool_mode_new(daemon);
         return BATON_OK;

@@ -438,8 +438,10 @@ void invariants_check_stop_target(struct player *player, const struct world_requ
         return;
     }
     node = find_stop_target(group, request, what);
-    if (node != GROUP_NOBODY && node == group->owner && player->history.harmless &&
-        group->intent.kind != GROUP_MOVE_FAILBACK) {
+    bool is_planned =
+        group->intent.kind == GROUP_MOVE_FAILBACK || group->intent.kind == GROUP_MOVE_MANUAL;
+
+    if (node != GROUP_NOBODY && node == group->owner && player->history.harmless && !is_planned) {
         player->wrong_kind = EXPLORE_HARM;
         snprintf(
             player->wrong, sizeof player->wrong,

@@ -142,6 +142,7 @@ static uint64_t hash_group(uint64_t hash, const struct group *g, int64_t now_ms)
         hash,
         (uint64_t)g->intent.kind << 16 | (uint64_t)g->intent.target << 1 | g->intent.by_operator);
     hash = hash_time_left(hash, now_ms, g->failback_after_ms);
+    hash = hash_time_left(hash, now_ms, g->planned.after_ms);
     if (g->phase == GROUP_SETTLING) {
         hash = hash_elapsed_time(hash, now_ms, g->born_ms);
     }

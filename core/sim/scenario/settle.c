@@ -60,7 +60,8 @@ static bool has_work(
             return true;
         }
     }
-    return is_guard_due(controller, FSM_FAILING_OVER, wait->end_ms);
+    return is_guard_due(controller, FSM_FAILING_OVER, wait->end_ms) ||
+           is_guard_due(controller, FSM_STANDBY, wait->end_ms);
 }
 
 /* Returns the time within which the slowest probe notices a fault. */

@@ -93,7 +93,7 @@ pass
 mkdir "$work/hooks/flush-cache.d"
 ! run_baton hooks --config "$work/baton.xml" >"$work/table" || fail "baton hooks finds nothing wrong"
 for words in '18-no-shell: its interpreter /no/such/shell is missing' '19-open: ' '20-nowhere: ' \
-    'flush-cache' 'custom event, run by a policy'; do
+    'flush-cache' 'custom event, if a policy runs it'; do
     grep -qF -- "$words" "$work/table" || fail "baton hooks does not say: $words: $(cat "$work/table")"
 done
 pass

@@ -1,6 +1,7 @@
 /* baton hooks: lists all hook events, and the programs that are enabled for each. */
 #include "baton/cli/baton.h"
 
+#include "check/hook_folders.h"
 #include "config/config.h"
 #include "live/exec/hooks.h"
 
@@ -59,6 +60,14 @@ static json_t *event_to_json(
     return object;
 }
 
+static void add_stray_folder(void *events, const char *folder, const char *text)
+{
+    json_array_append_new(
+        events, json_pack(
+                    "{s:o,s:s,s:s,s:o,s:[]}", "event", text_to_json(folder), "when", "never",
+                    "role", role_names[HOOKS_NOTIFY], "refused", text_to_json(text), "hooks"));
+}
+
 /* Adds the hook directories of custom events, which a policy defines. */
 static void add_custom_events(const char *directory, json_t *events, bool *ok)
 {
@@ -68,14 +77,15 @@ static void add_custom_events(const char *directory, json_t *events, bool *ok)
     for (i = 0; i < n; i++) {
         char *name = entry[i]->d_name;
         size_t len = strlen(name);
+        bool is_stray = json_find_item(events, "event", name) != NULL;
 
-        if (len > 2 && name[0] != '.' && strcmp(name + len - 2, ".d") == 0) {
+        if (!is_stray && len > 2 && name[0] != '.' && strcmp(name + len - 2, ".d") == 0) {
             name[len - 2] = '\0';
             if (json_find_item(events, "event", name) == NULL) {
                 json_array_append_new(
                     events,
                     event_to_json(
-                        directory, name, "custom event, run by a policy", HOOKS_CONFIRM, ok));
+                        directory, name, "custom event, if a policy runs it", HOOKS_CONFIRM, ok));
             }
         }
         free(entry[i]);
@@ -217,6 +227,9 @@ int command_hooks(const struct args *args)
         json_array_append_new(
             events,
             event_to_json(config->hooks_directory, event->name, event->when, event->role, &ok));
+    }
+    if (hook_folders_find_stray(config, NULL, add_stray_folder, events) > 0) {
+        ok = false;
     }
     add_custom_events(config->hooks_directory, events, &ok);
     hooks_find_user(NULL, true, &user, NULL);

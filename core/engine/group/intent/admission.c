@@ -230,6 +230,44 @@ static enum baton_err check_failback(const struct group *g, int node, struct bat
     return alert_check_failback(g, node, error);
 }
 
+static enum baton_err check_planned_move(const struct group *g, int node, struct baton_error *error)
+{
+    int owner = g->owner;
+    bool is_healthy = owner != GROUP_NOBODY && g->node[owner].fsm.state == FSM_ACTIVE &&
+                      g->node[owner].health.ok == GROUP_YES;
+
+    if (!is_healthy || !node_is_serving(g, owner) || condition_find_awaited(g, owner) >= 0) {
+        return baton_fail(error, BATON_REFUSED, "a planned move needs a healthy active node");
+    }
+    if (group_is_unrepaired(g, node)) {
+        return baton_fail(
+            error, BATON_REFUSED,
+            "%s is unrepaired; repair it, and then run: baton failover %s --to %s",
+            g->node[node].name, g->name, g->node[node].name);
+    }
+    if (g->now_ms < g->planned.after_ms) {
+        return baton_fail(
+            error, BATON_REFUSED,
+            "the last planned move %s: the next one is in %lld s at the earliest",
+            g->planned.failed > 0 ? "was vetoed or has failed" : "was not long ago",
+            seconds_until(g, g->planned.after_ms));
+    }
+    return alert_check_failback(g, node, error);
+}
+
+static enum baton_err check_move_kind(
+    const struct group *g, struct group_intent intent, struct baton_error *error)
+{
+    switch (intent.kind) {
+    case GROUP_MOVE_FAILOVER:
+        return check_failover(g, intent.target, error);
+    case GROUP_MOVE_FAILBACK:
+        return check_failback(g, intent.target, error);
+    default:
+        return check_planned_move(g, intent.target, error);
+    }
+}
+
 /* Returns true if the unhealthy `node` may take over as a last resort: no node is healthy,
  * and `node` is reachable and meets all requirements. If only
  * the owner's service probes fail, those probes must not fail on `node` too. */
@@ -252,12 +290,11 @@ static bool is_last_resort(const struct group *g, int node)
 enum baton_err group_check_takeover(
     const struct group *group, int node, int transition, struct baton_error *error)
 {
-    enum fsm_event event = group->rules.transition[transition].on;
     const struct group_node *n = &group->node[node];
     const struct fsm_row *row;
     struct baton_error refused;
-    enum group_move_kind kind = event == FSM_PROMOTE ? GROUP_MOVE_FAILOVER : GROUP_MOVE_FAILBACK;
-    struct group_intent intent = {.kind = kind, .target = node};
+    struct group_intent intent = intent_from_transition(group, transition, node);
+    enum fsm_event event = intent.kind == GROUP_MOVE_FAILBACK ? FSM_RECLAIM : FSM_PROMOTE;
     unsigned facts = node_conditions(group, node, &intent);
     bool last;
 
@@ -280,7 +317,7 @@ enum baton_err group_check_takeover(
             "%s --to %s",
             group->node[node].name, group->name, group->node[node].name);
     }
-    if ((event == FSM_PROMOTE ? check_failover : check_failback)(group, node, error) != BATON_OK ||
+    if (check_move_kind(group, intent, error) != BATON_OK ||
         check_move_rate(group, node, error) != BATON_OK ||
         check_start_backoff(group, node, error) != BATON_OK ||
         (!group->shadow && admission_check_intent(group, intent, error) != BATON_OK)) {
@@ -293,7 +330,7 @@ enum baton_err group_check_takeover(
     if (fsm_find_transition(n->fsm.state, event, facts, &row, &refused) != BATON_OK) {
         return baton_fail(error, BATON_REFUSED, "%s: %s", n->name, refused.text);
     }
-    if (shadow_is_reported(group, kind, node, 0)) {
+    if (shadow_is_reported(group, intent.kind, node, 0)) {
         return baton_fail(
             error, BATON_REFUSED, "shadow mode moves nothing, and this move was already reported");
     }

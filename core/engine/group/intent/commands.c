@@ -26,11 +26,7 @@ enum baton_err commands_propose_move(
         return err;
     }
     transition_format_reason(g, transition, ev->u.propose.why, why);
-    intent_begin_move(
-        g, fx,
-        (struct group_intent){.kind = promote ? GROUP_MOVE_FAILOVER : GROUP_MOVE_FAILBACK,
-                              .target = node},
-        why);
+    intent_begin_move(g, fx, intent_from_transition(g, transition, node), why);
     if (g->alerts.wants == g->intent.kind) {
         alert_cancel_move(g);
     }

@@ -2,7 +2,23 @@
  * of the decision table, and lasts until that node serves or the table selects another node. */
 #include "engine/group/internal.h"
 
-#define RESUMED "batond was restarted during this move"
+#define RESUMED      "batond was restarted during this move"
+
+#define RETRY_MAX_MS 900000 /* longest delay after a planned move that was vetoed or has failed */
+#define STAY_MS      600000 /* shortest stay after a planned move of the policy */
+#define SERIES_MS    (GROUP_DAY_MS / 4) /* after this time without a try, the delays start anew */
+
+struct group_intent intent_from_transition(const struct group *g, int transition, int target)
+{
+    static const enum group_move_kind kinds[FSM_EVENTS] = {
+        [FSM_PROMOTE] = GROUP_MOVE_FAILOVER,
+        [FSM_RECLAIM] = GROUP_MOVE_FAILBACK,
+        [FSM_RELEASED] = GROUP_MOVE_MANUAL,
+    };
+
+    return (struct group_intent){.kind = kinds[g->rules.transition[transition].on],
+                                 .target = target};
+}
 
 bool intent_is_planned(const struct group *g)
 {
@@ -40,6 +56,9 @@ void intent_begin_move(
     struct group *g, struct group_effects *fx, struct group_intent intent, const char *why)
 {
     operation_abort(g, fx, why);
+    if (g->now_ms - g->planned.after_ms > SERIES_MS) {
+        g->planned = (struct group_planned){0};
+    }
     g->intent = intent;
     standing_begin_move(g, fx);
     promote_target(g, fx, why);
@@ -75,6 +94,24 @@ void intent_resume_move(struct group *g, struct group_effects *fx)
     }
 }
 
+/* The delays grow, since a veto may last, and a reason such as load follows the service. */
+static void delay_planned_move(struct group *g, bool fulfilled)
+{
+    struct group_planned *planned = &g->planned;
+    int64_t delay_ms = 0;
+
+    planned->failed = fulfilled ? 0 : planned->failed + 1;
+    if (!fulfilled) {
+        delay_ms = group_backoff_ms(GROUP_MOVE_BACKOFF_MS, 2, planned->failed, RETRY_MAX_MS);
+    } else if (g->intent.kind == GROUP_MOVE_MANUAL) {
+        planned->done++;
+        delay_ms = group_backoff_ms(STAY_MS, 4, planned->done, GROUP_DAY_MS);
+    }
+    if (g->now_ms + delay_ms > planned->after_ms) {
+        planned->after_ms = g->now_ms + delay_ms;
+    }
+}
+
 void intent_end_move(struct group *g, struct group_effects *fx, bool fulfilled, const char *why)
 {
     if (g->intent.kind == GROUP_MOVE_NONE) {
@@ -82,6 +119,9 @@ void intent_end_move(struct group *g, struct group_effects *fx, bool fulfilled, 
     }
     if (!fulfilled && intent_is_planned(g) && !g->shadow) {
         g->failback_after_ms = g->now_ms + GROUP_MOVE_BACKOFF_MS;
+    }
+    if (intent_is_planned(g) && !g->intent.by_operator && !g->shadow) {
+        delay_planned_move(g, fulfilled);
     }
     g->intent = (struct group_intent){0};
     move_end(g, fx, fulfilled, why);

@@ -114,6 +114,7 @@ static enum baton_err continue_as(
         set_wanted(g, fx, wanted, why);
     }
     g->failback_after_ms = g->fence_ms = g->now_ms;
+    g->planned = (struct group_planned){0};
     g->fence_fails = 0;
 
     for (int i = 0; i < g->n_nodes; i++) {

@@ -333,6 +333,9 @@ static void check_eager_guards(struct lint *lint)
         struct host_location place = {table->transition[i].file, table->transition[i].line};
         bool back = table->rules.transition[i].on == FSM_RECLAIM;
 
+        if (table->rules.transition[i].on == FSM_RELEASED) {
+            continue;
+        }
         if (!fires_while_healthy(lint, i, &verdict) && !fires_on_warning(lint, i, &verdict)) {
             continue;
         }
@@ -473,10 +476,12 @@ enum baton_err lint_validate(struct policy *policy, struct baton_error *error)
     lint.fx = memory_calloc(1, sizeof *lint.fx);
     create_scratch_group(&lint, 0);
     evaluate_conditions(&lint);
+    lint_check_planned_moves(&lint);
     for (int i = 0; i < policy->table.rules.n_probes; i++) {
         set_probe_result(&lint, i, GROUP_FAIL);
     }
     evaluate_all(&lint);
+    lint_check_planned_moves(&lint);
     free_scratch_group(&lint);
     dry_run_all_scripts(&lint);
     memory_free(lint.fx);
@@ -495,6 +500,9 @@ int lint_policy(struct policy *policy, lint_found_fn *found, void *arg)
     check_health_results(&lint);
     lint_check_table(&lint);
     check_eager_guards(&lint);
+    create_scratch_group(&lint, 0);
+    lint_check_planned_moves(&lint);
+    free_scratch_group(&lint);
     check_status_script(&lint);
     dry_run_all_scripts(&lint);
     time_units_warn(&lint, policy->text);

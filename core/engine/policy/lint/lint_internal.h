@@ -33,6 +33,9 @@ void lint_check_table(struct lint *lint);
 /* Returns true if it is a mistake that no function of the policy reads the probe. */
 bool lint_expects_read(const struct policy *policy, int probe);
 
+/* Checks the reasons of planned moves. Needs a scratch group whose first node is active. */
+void lint_check_planned_moves(struct lint *lint);
+
 void lint_check_remediations(struct lint *lint);
 
 /* Warns of each duration that looks like milliseconds, at its line in policy or configuration. */

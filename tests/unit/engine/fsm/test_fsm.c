@@ -207,7 +207,7 @@ TEST(a_refusal_names_states_and_what_is_missing)
     ck_assert_str_eq(error.text, "state Standby has no transition for the event \"completed\"");
 }
 
-TEST(policy_may_request_only_three_transitions)
+TEST(policy_may_request_only_four_transitions)
 {
     enum fsm_event event;
     struct baton_error error;
@@ -218,7 +218,8 @@ TEST(policy_may_request_only_three_transitions)
             enum baton_err err = fsm_find_event(from, to, &event, &error);
             int allowed =
                 (from == FSM_STANDBY && (to == FSM_FAILING_OVER || to == FSM_FAILING_BACK)) ||
-                (from == FSM_DEGRADED && to == FSM_FAILING_OVER);
+                (from == FSM_DEGRADED && to == FSM_FAILING_OVER) ||
+                (from == FSM_ACTIVE && to == FSM_STANDBY);
 
             ck_assert_int_eq(err, allowed ? BATON_OK : BATON_REFUSED);
         }
@@ -227,7 +228,8 @@ TEST(policy_may_request_only_three_transitions)
     ck_assert_str_eq(
         error.text,
         "Active → FailingBack is not a transition of the state machine; a policy can ask for "
-        "Standby → FailingOver, Degraded → FailingOver and Standby → FailingBack");
+        "Standby → FailingOver, Degraded → FailingOver, Standby → FailingBack and Active → "
+        "Standby");
 }
 
 TEST(state_names_round_trip)

@@ -1,0 +1,15 @@
+/* Finds hook folders that no event has, so that their programs never run. The functions block. */
+#ifndef BATON_CHECK_HOOK_FOLDERS_H
+#define BATON_CHECK_HOOK_FOLDERS_H
+
+#include "config/config.h"
+
+/* `folder` is a name such as "before_move.d", and `text` a complete warning. */
+typedef void hook_folders_found_fn(void *arg, const char *folder, const char *text);
+
+/* Calls `found` for each folder with hooks whose event neither Baton nor a policy has, and returns
+ * their number. `policy_file` is a further policy that may name an event, or NULL. */
+int hook_folders_find_stray(
+    const struct config *config, const char *policy_file, hook_folders_found_fn *found, void *arg);
+
+#endif
