@@ -199,7 +199,7 @@ static bool is_in_grace_period(const struct group *g, int node)
 static bool is_resource_awaited(const struct group *g, int node)
 {
     int awaited = node == g->owner ? condition_find_awaited(g, node) : -1;
-    bool has_failure = condition_find(g, node, CONDITION_FAILED) >= 0;
+    bool has_failure = awaited >= 0 && condition_find(g, node, CONDITION_FAILED) >= 0;
 
     if (awaited >= g->rules.n_resources) {
         return !has_failure && g->node[node].status.whole && g->intent.kind == GROUP_MOVE_NONE;

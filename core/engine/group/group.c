@@ -218,22 +218,35 @@ static bool awaits_queued_status(const struct group *g)
     return false;
 }
 
-static void update_conditions(struct group *g)
+/* Returns true if a condition has changed. */
+static bool update_conditions(struct group *g)
 {
+    bool has_changed = false;
+
     for (int i = 0; i < g->n_nodes; i++) {
         if (belief_update_conditions(g, i)) {
             node_update_health(g, i);
+            has_changed = true;
         }
     }
+    return has_changed;
+}
+
+/* Returns true if nothing is in progress, and the event has had no effect so far. */
+static bool is_at_rest(const struct group *g, const struct group_effects *fx)
+{
+    return fx->count == 0 && g->phase == GROUP_RUNNING && !g->shadow && !group_is_busy(g);
 }
 
 /* Updates all derived state after an event, and runs the decision table. Idempotent. */
 static void advance_group(struct group *g, struct group_effects *fx)
 {
+    bool was_at_rest;
+
     for (int i = 0; i < g->n_nodes; i++) {
         silence_update(g, fx, i);
     }
-    update_conditions(g);
+    was_at_rest = !update_conditions(g) && is_at_rest(g, fx);
     shadow_rearm_reports(g);
     override_update(g, fx);
     standing_update(g, fx);
@@ -250,7 +263,9 @@ static void advance_group(struct group *g, struct group_effects *fx)
     }
     decide_run(g, fx);
     wanted_release_stopped(g, fx);
-    update_conditions(g);
+    if (!was_at_rest || !is_at_rest(g, fx)) {
+        update_conditions(g);
+    }
     for (int i = 0; i < g->n_nodes; i++) {
         maintenance_resolve_request(g, fx, i);
         node_update_state(g, fx, i);
