@@ -164,6 +164,6 @@ void memory_replace_string(char **text, const char *value)
         size_t size = strlen(value) + 1;
 
         memory_free(*text);
-        *text = memcpy(memory_calloc(1, size), value, size);
+        *text = memcpy(memory_resize(NULL, size), value, size);
     }
 }

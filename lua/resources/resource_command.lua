@@ -6,7 +6,7 @@ local tables = require "tables"
 -- `set_wait_reason`.
 local resource_command = {}
 
----@alias Poll fun(expected: string?): Result?  waits; returns nil if the command has succeeded with that output
+---@alias Poll fun(expected: string|false?): Result?  waits; returns nil if the command has succeeded with that output
 
 --- Sends a command that is plain data. Waits.
 ---@param r Resource

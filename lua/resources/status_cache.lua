@@ -26,7 +26,7 @@ local UNCONFIRMED_MAX = 20 -- seconds; see shows_nothing
 ---@field watch Watch
 ---@field poll Poll             requests the fingerprint
 ---@field fingerprint? string   from just before the response
----@field usable? string        the last fingerprint, if read_fingerprint has accepted it
+---@field is_confirmed? boolean  a later fingerprint was usable, and equal to that one
 ---@field expires number
 
 local function add_word(watch, key, value)
@@ -137,7 +137,8 @@ local function confirm_entry(entry, fingerprint)
         entry.fingerprint = fingerprint
         entry.expires = math.min(entry.expires, now() + UNCONFIRMED_MAX)
     end
-    return fingerprint == entry.fingerprint
+    entry.is_confirmed = fingerprint == entry.fingerprint
+    return entry.is_confirmed
 end
 
 --- Returns a function that sends the status request for these items to a node, and waits. The function may return a
@@ -159,19 +160,20 @@ function status_cache.make_requester(items, addresses)
     return function(node, timeout, reuse_since)
         local entry, began = entries[node], now()
         local may_reuse = reuse_since ~= nil
-        local fingerprint
+        local fingerprint, is_unchanged
         if entry and may_reuse and reuse_since < math.huge then
-            fingerprint = entry.usable
-            local result = entry.poll(fingerprint)
-            if result and result.unknown then
+            local result = entry.poll(entry.is_confirmed and entry.fingerprint)
+            if not result then
+                fingerprint, is_unchanged = entry.fingerprint, true
+            elseif result.unknown then
                 return nil, result
-            elseif result then
+            else
                 fingerprint = read_fingerprint(result, entry.watch)
-                entry.usable = fingerprint
+                is_unchanged = fingerprint and confirm_entry(entry, fingerprint)
             end
         end
         if fingerprint then
-            local is_unchanged = confirm_entry(entry, fingerprint) and entry.answer.requested_at > reuse_since
+            is_unchanged = is_unchanged and entry.answer.requested_at > reuse_since
             if is_unchanged and began < entry.expires then
                 return entry.answer
             end

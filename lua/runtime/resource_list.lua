@@ -126,7 +126,9 @@ end
 --- Returns the policy's persistent state.
 ---@return StartRecord
 function List:get_start_record()
-    self.opened_record = self.opened_record or start_record.open(self, self.host.record)
+    if not self.opened_record then
+        self.opened_record = start_record.open(self, self.host.record)
+    end
     return self.opened_record
 end
 

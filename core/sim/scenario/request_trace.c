@@ -160,7 +160,7 @@ void request_trace_on_start(struct run *run, const struct sim_trace *trace)
     if (slot->kind == RUN_QUERY) {
         slot->query = command_text_hash(request, trace->node);
         if (query != NULL) {
-            snprintf(slot->effect, sizeof slot->effect, "%s", query);
+            text_copy(slot->effect, sizeof slot->effect, query);
         }
         return;
     }
