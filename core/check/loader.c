@@ -293,7 +293,9 @@ bool loader_has_string(const struct loader_cache *cache, const char *word)
     for (const struct loader_file *file = cache->files; file != NULL && !found;
          file = file->hh.next) {
         if (strncmp(file->key, POLICY_PATH, strlen(POLICY_PATH)) == 0) {
-            found = strstr(file->text, in_double) != NULL || strstr(file->text, in_single) != NULL;
+            const char *source = file->text;
+
+            found = strstr(source, in_double) != NULL || strstr(source, in_single) != NULL;
         }
     }
     free(in_double);

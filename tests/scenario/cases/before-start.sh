@@ -16,5 +16,6 @@ expect_runs server01 "at(60, crash_service('server01', 'db.service'))"
 expect_runs server02 "at(60, failover {})"
 expect_runs "" "at(60, crash_service('server01', 'shop.service'))"
 expect_runs "" "at(60, hang 'server01')"
-expect_runs "server02 server01" "at(50, action_fails('before_start', { on = 'server02' })), at(60, failover {}),
+expect_runs "server02 server01" "at(50, fail_hook('before_start', 'no way')), at(60, failover {}),
+    at(step('grant', { on = 'server01' }), pass_hook 'before_start'), expect.logged 'no way',
     expect.serves('server01', { from = 100, to = 150 })"

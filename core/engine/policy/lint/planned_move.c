@@ -2,8 +2,6 @@
  * to choose a target and to hold back a failback, so it must work for any node. */
 #include "engine/policy/lint/lint_internal.h"
 
-#include <string.h>
-
 #define OWNER   0
 #define STANDBY 1
 
@@ -21,7 +19,8 @@ static void check_probe(struct lint *lint, struct host_location place, int probe
 {
     const struct policy_table *table = &lint->policy->table;
     const char *name = table->rules.probe[probe].name;
-    bool fails_node = lint_expects_read(lint->policy, probe) && (lint->read_by_health >> probe & 1) != 0;
+    bool fails_node =
+        lint_expects_read(lint->policy, probe) && (lint->read_by_health >> probe & 1) != 0;
 
     if (table->rules.probe[probe].on != GROUP_ON_ALL) {
         baton_fail(
@@ -64,14 +63,12 @@ static void check_reason(struct lint *lint, int transition)
     for (int node = STANDBY + 1; node < lint->group->n_nodes; node++) {
         holds_everywhere = holds_everywhere && evaluate_reason(policy, transition, node);
     }
-    bool is_only_time = strstr(source->reason, "function") == NULL;
-
-    if (holds_everywhere || is_only_time) {
+    if (holds_everywhere || !source->has_function) {
         lint_warn(
             lint, place,
             "this planned move can never happen: it needs a standby for which `when` is false; "
             "let `when` say what is wrong with a node, and put a time window into only_if");
-    } else if (probes != 0 && strstr(source->reason, "within_hours") != NULL) {
+    } else if (probes != 0 && source->has_window) {
         lint_warn(
             lint, place,
             "the time window is part of this planned move's reason, so a failback undoes the move "
