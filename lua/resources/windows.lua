@@ -147,7 +147,7 @@ function windows.service(options)
         status_is_proof = true,
         start = powershell.summarize("Start-Service " .. name, START, name),
         stop = powershell.summarize("Stop-Service " .. name, STOP, name),
-        kill = powershell.summarize("Stop-Process  # of " .. name, KILL, name),
+        kill = powershell.summarize("taskkill.exe /F /T  # the processes of " .. name, KILL, name),
         status = powershell.request(STATUS, name),
         autostart = powershell.request(AUTOSTART, name),
         checks = make_service_checks,
