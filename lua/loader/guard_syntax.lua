@@ -62,7 +62,13 @@ end
 
 -- Returns true if the value from `first` to before `after` is tested, and neither called nor compared.
 local function is_tested(code, first, after)
-    local before = code:sub(math.max(1, first - 80), first - 1):match "(%S+)%s*$" or ""
+    local head = code:sub(math.max(1, first - 80), first - 1)
+    local keyword, opening = head:match "([%w_]+)%s*(%(%s*)$"
+    local closed = code:match("^%s*%)()", after)
+    if closed and tables.contains({ "if", "elseif", "not", "and", "or" }, keyword) then
+        return is_tested(code, first - #opening, closed)
+    end
+    local before = head:match "(%S+)%s*$" or ""
     local word_before, word_after = before:match "[%w_]+$", code:match("^%s*([%w_]+)", after)
     if code:find('^%s*[({"]', after) or before:find "[=~]=$" then
         return false
@@ -81,7 +87,9 @@ function guard_syntax.check(file, text)
     local variables = find_variables(code, bindings)
     for first, name, after in code:gmatch "()([%w_.:]+)()" do
         local is_maker = guards[name] and not bindings[name]
-        local ends = variables[name] and after
+        local is_default_guard = name:find "^default%.transitions%.[%w_]+%.when$"
+        local is_guard = variables[name] or is_default_guard
+        local ends = is_guard and after
         if is_maker then
             ends = code:match("^%s*%b()()", after) or code:match("^%s*%b{}()", after) or code:match('^%s*""()', after)
         end
