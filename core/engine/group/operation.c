@@ -235,6 +235,21 @@ static void handle_start_result(
     fail_operation(g, fx, why);
 }
 
+/* Cancels a planned move before its first stop, if the target can no longer take over. */
+static void judge_target(struct group *g, struct group_effects *fx, const char *why)
+{
+    const struct group_step_state *step = &g->operation.step;
+    const struct group_node *target = &g->node[step->node];
+    char text[GROUP_TEXT_MAX];
+
+    if (step->status != GROUP_STEP_DONE) {
+        fail_operation(g, fx, why);
+    } else if (target->status.shutting_down || target->health.ok == GROUP_NO) {
+        FORMAT_TEXT(text, "%s can't take over any more", target->name);
+        fail_operation(g, fx, text);
+    }
+}
+
 static void handle_status_result(struct group *g, struct group_effects *fx, const char *why)
 {
     struct group_operation *op = &g->operation;
@@ -424,6 +439,8 @@ void operation_handle_outcome(struct group *g, struct group_effects *fx, enum gr
     case GROUP_STEP_STATUS:
         if (is_fence_drill(g) && op->step.node == op->node) {
             judge_fence_test(g, fx, why);
+        } else if (operation_has_kind(g, DECISION_STOP) && op->step.node != op->node) {
+            judge_target(g, fx, why);
         } else {
             handle_status_result(g, fx, why);
         }

@@ -184,6 +184,9 @@ static void add_full_stop_steps(struct group *g, bool serves)
 
     if (intent_is_planned(g) && serves && op->node == g->owner && op->node != target) {
         plan_add_step(op, GROUP_STEP_ASK, target, 0);
+        if (!g->intent.by_operator) { /* Nobody is there to confirm that a dead target is off. */
+            plan_add_step(op, GROUP_STEP_STATUS, target, 0);
+        }
     }
     add_stop_steps(g, 0);
     plan_add_step(op, GROUP_STEP_STATUS, op->node, 0);

@@ -33,6 +33,10 @@ play "no failback after the window, or after a restart of batond" "at(1400, kill
     expect.logged 'planned by the policy, because reboot failed', expect.moves { exactly = 1 }"
 play "both want a reboot" "at(105, fail_probe('server02', 'reboot')), ends(300), expect.moves { exactly = 0 }"
 play "the standby is dead" "at(70, crash 'server02'), ends(300), expect.outage { at_most = 0 }"
+play "the standby has just died" "at(119.9, crash 'server02'), ends(300), expect.outage { at_most = 0 }, expect.never 'a fence'"
+play "the target of a failback dies during the vetoes" "at(150, pass_probe('server01', 'reboot')),
+    at(step('before-move', { on = 'server01' }), crash 'server01'), ends(400), expect.outage { at_most = 0, from = 140 }"
+play "a commanded move is not undone at once" "at(730, failback {}), expect.serves('server01', { from = 740, to = 900 })"
 play "a pause" "at(70, pause {}), at(200, resume {}),
     expect.serves('server01', { from = 30, to = 200 }), expect.active('server02', { by = 260 })"
 play "a failover to the server that was left" "at(200, crash 'server02'), expect.active('server01', { from = 200, by = 240 })"

@@ -5,7 +5,7 @@
 #define RESUMED      "batond was restarted during this move"
 
 #define RETRY_MAX_MS 900000 /* longest delay after a planned move that was vetoed or has failed */
-#define STAY_MS      600000 /* shortest stay after a planned move of the policy */
+#define STAY_MS      600000 /* shortest stay after a move by the policy or an operator */
 #define SERIES_MS    (GROUP_DAY_MS / 4) /* after this time without a try, the delays start anew */
 
 struct group_intent intent_from_transition(const struct group *g, int transition, int target)
@@ -100,8 +100,13 @@ static void delay_planned_move(struct group *g, bool fulfilled)
     struct group_planned *planned = &g->planned;
     int64_t delay_ms = 0;
 
-    planned->failed = fulfilled ? 0 : planned->failed + 1;
-    if (!fulfilled) {
+    if (fulfilled) {
+        planned->failed = 0;
+    }
+    if (g->intent.by_operator) {
+        delay_ms = fulfilled ? STAY_MS : 0;
+    } else if (!fulfilled) {
+        planned->failed++;
         delay_ms = group_backoff_ms(GROUP_MOVE_BACKOFF_MS, 2, planned->failed, RETRY_MAX_MS);
     } else if (g->intent.kind == GROUP_MOVE_MANUAL) {
         planned->done++;
@@ -120,7 +125,7 @@ void intent_end_move(struct group *g, struct group_effects *fx, bool fulfilled, 
     if (!fulfilled && intent_is_planned(g) && !g->shadow) {
         g->failback_after_ms = g->now_ms + GROUP_MOVE_BACKOFF_MS;
     }
-    if (intent_is_planned(g) && !g->intent.by_operator && !g->shadow) {
+    if (intent_is_planned(g) && !g->shadow) {
         delay_planned_move(g, fulfilled);
     }
     g->intent = (struct group_intent){0};

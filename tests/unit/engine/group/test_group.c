@@ -1114,6 +1114,7 @@ TEST(failback_runs_the_hooks_and_then_its_steps_in_order)
         &s, "server01 Standby → FailingBack: server01 healthy for 600 s (guard)\n"
             "[failback] failback begins: server02 → server01: server01 healthy for 600 s (guard)\n"
             "  before-move on server01\n"
+            "  status on server01\n"
             "  stop address on server02\n"
             "  stop mail on server02\n"
             "  status on server02\n"
@@ -1121,8 +1122,8 @@ TEST(failback_runs_the_hooks_and_then_its_steps_in_order)
             "server02 Active → Standby: confirmed stopped\n"
             "  start mail on server01\n"
             "  start address on server01\n"
-            "server01 FailingBack → Active: failback done in 600 ms\n"
-            "[completed] failback to server01 done in 600 ms, epoch 3\n");
+            "server01 FailingBack → Active: failback done in 700 ms\n"
+            "[completed] failback to server01 done in 700 ms, epoch 3\n");
     fixture_end(&s);
 }
 
