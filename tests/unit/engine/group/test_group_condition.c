@@ -110,8 +110,11 @@ TEST_EACH(a_row_gives_its_condition_until_its_deadline, 2 * N_EXAMPLES)
         fixture_advance(&s, 200);
         ck_assert_int_eq(result->value, CONDITION_FAILED);
     }
-    /* The fixture's policy calls every node healthy. */
-    ck_assert_int_eq(s.group->node[node].health.ok == GROUP_NO, result->value == CONDITION_FAILED);
+    /* The fixture's policy calls every node healthy, which overrules only a probe. */
+    bool is_overruled = example->row == CONDITION_ROW_PROBE || example->has_outage;
+    bool is_unhealthy = result->value == CONDITION_FAILED && !is_overruled;
+
+    ck_assert_int_eq(s.group->node[node].health.ok == GROUP_NO, is_unhealthy);
     fixture_end(&s);
 }
 
