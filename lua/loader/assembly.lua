@@ -55,8 +55,7 @@ local function complete_transitions(list, transitions, only_if)
         t.helps, t.condition = checks[t.to], guard_text.format(t.when)
         if t.from == "Active" then
             t.reason = reason
-            t.has_window = guard_text.has_part(reason, "within_hours")
-            t.has_function = guard_text.has_part(reason, nil)
+            t.has_function = guard_text.has_own_function(reason)
             t.when = conditions.apply(for_active_node(conditions.apply(reason, t.only_if)), only_if)
         end
         t.name, t.only_if = nil, nil

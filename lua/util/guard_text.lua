@@ -62,17 +62,6 @@ function guard_text.only_waits(guard)
         or call.name == "any" and waiting > 0 or call.name == "all" and waiting == #call
 end
 
---- Returns true if the guard, or one inside it, was made by the function `maker`; nil stands for a policy's own guard.
-function guard_text.has_part(guard, maker)
-    local call = calls[guard] or {}
-    for _, argument in ipairs(call) do
-        if type(argument) == "function" and guard_text.has_part(argument, maker) then
-            return true
-        end
-    end
-    return call.name == maker
-end
-
 --- Ends the recording. A policy may make guards each time that it runs.
 function guard_text.finish()
     calls = nil

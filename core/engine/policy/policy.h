@@ -105,8 +105,8 @@ int policy_probe_port(const struct policy_probe *probe);
 struct policy_transition {
     const char *file;
     int line;
-    const char *condition;         /* the guard as text: "active_unhealthy_for(6)" */
-    bool has_window, has_function; /* `when` of a planned move has within_hours; an own function */
+    const char *condition; /* the guard as text: "active_unhealthy_for(6)" */
+    bool has_function;     /* `when` of a planned move has a function of the policy */
 };
 
 struct policy_resource {

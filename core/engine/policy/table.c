@@ -211,9 +211,9 @@ static const char *read_state_name(lua_State *L, int index, const char *key)
 
 static void read_transition(lua_State *L, int index, int i)
 {
-    static const char *const keys[] = {"from",       "to",           "when",       "helps",
-                                       "fallback",   "condition",    "only_waits", "reason",
-                                       "has_window", "has_function", NULL};
+    static const char *const keys[] = {"from",         "to",        "when",       "helps",
+                                       "fallback",     "condition", "only_waits", "reason",
+                                       "has_function", NULL};
     struct policy *policy = host_get_policy(L);
     struct group_transition *transition = &policy->table.rules.transition[i];
     struct host_location place = limits_table_location(L, index);
@@ -233,14 +233,13 @@ static void read_transition(lua_State *L, int index, int i)
         transition->name, sizeof transition->name, "%s → %s, %.64s:%d", from, to,
         slash != NULL ? slash + 1 : place.file, place.line);
     lua_getfield(L, index, "condition");
-    policy->table.transition[i] = (struct policy_transition){
-        place.file, place.line, table_anchor_string(L, -1), false, false};
+    policy->table.transition[i] =
+        (struct policy_transition){place.file, place.line, table_anchor_string(L, -1), false};
     transition->only_waits = table_get_bool(L, index, "only_waits", false);
     lua_pop(L, 1);
     policy->guard_ref[i] = store_function(L, index, "when", "a transition");
     if (transition->on == FSM_RELEASED) {
         policy->reason_ref[i] = store_function(L, index, "reason", "a transition");
-        policy->table.transition[i].has_window = table_get_bool(L, index, "has_window", false);
         policy->table.transition[i].has_function = table_get_bool(L, index, "has_function", false);
     }
     policy->helps_ref[i] = store_function(L, index, "helps", "a transition");

@@ -57,6 +57,10 @@ use "when = $reason" ""
 is_noticed 'give the probe warn_only'
 use "when = all($reason, $window)"
 is_noticed 'a failback undoes the move'
+use "when = function(node) return node.reboot.failed and $window(node, group) end"
+is_noticed 'a failback undoes the move'
+use "when = function(node) return node.name == 'server01' end"
+is_noticed ': good$'
 use "when = $window"
 is_noticed 'can never happen'
 use "when = function() return group.active_node.reboot.failed end"

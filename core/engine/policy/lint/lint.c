@@ -65,6 +65,13 @@ static void set_probe_result(struct lint *lint, int probe, enum group_outcome ou
     }
 }
 
+static void set_all_probes(struct lint *lint, enum group_outcome outcome)
+{
+    for (int i = 0; i < lint->policy->table.rules.n_probes; i++) {
+        set_probe_result(lint, i, outcome);
+    }
+}
+
 /* Reports the first error that a script raises. The error text begins with "file:line: ". */
 static void report_script_error(struct lint *lint, const struct baton_error *error)
 {
@@ -225,9 +232,7 @@ static void create_scratch_group(struct lint *lint, int owner)
         event.u.status.detail = "";
         apply_event(lint, &event);
     }
-    for (i = 0; i < rules.n_probes; i++) {
-        set_probe_result(lint, i, GROUP_OK);
-    }
+    set_all_probes(lint, GROUP_OK);
     evaluate_health(lint);
 }
 
@@ -261,9 +266,7 @@ static void flip_each_probe(struct lint *lint, enum group_outcome most, enum gro
 {
     int n = lint->policy->table.rules.n_probes, i;
 
-    for (i = 0; i < n; i++) {
-        set_probe_result(lint, i, most);
-    }
+    set_all_probes(lint, most);
     evaluate_all(lint);
     for (i = 0; i < n; i++) {
         set_probe_result(lint, i, one);
@@ -477,9 +480,7 @@ enum baton_err lint_validate(struct policy *policy, struct baton_error *error)
     create_scratch_group(&lint, 0);
     evaluate_conditions(&lint);
     lint_check_planned_moves(&lint);
-    for (int i = 0; i < policy->table.rules.n_probes; i++) {
-        set_probe_result(&lint, i, GROUP_FAIL);
-    }
+    set_all_probes(&lint, GROUP_FAIL);
     evaluate_all(&lint);
     lint_check_planned_moves(&lint);
     free_scratch_group(&lint);
@@ -502,6 +503,8 @@ int lint_policy(struct policy *policy, lint_found_fn *found, void *arg)
     check_eager_guards(&lint);
     create_scratch_group(&lint, 0);
     lint_check_planned_moves(&lint);
+    set_all_probes(&lint, GROUP_FAIL);
+    lint_check_planned_windows(&lint);
     free_scratch_group(&lint);
     check_status_script(&lint);
     dry_run_all_scripts(&lint);

@@ -35,6 +35,8 @@ bool lint_expects_read(const struct policy *policy, int probe);
 
 /* Checks the reasons of planned moves. Needs a scratch group whose first node is active. */
 void lint_check_planned_moves(struct lint *lint);
+/* Warns of a reason that reads both a probe and a time window. All probes should have failed. */
+void lint_check_planned_windows(struct lint *lint);
 
 void lint_check_remediations(struct lint *lint);
 

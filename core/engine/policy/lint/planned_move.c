@@ -68,11 +68,6 @@ static void check_reason(struct lint *lint, int transition)
             lint, place,
             "this planned move can never happen: it needs a standby for which `when` is false; "
             "let `when` say what is wrong with a node, and put a time window into only_if");
-    } else if (probes != 0 && source->has_window) {
-        lint_warn(
-            lint, place,
-            "the time window is part of this planned move's reason, so a failback undoes the move "
-            "when the window ends; write only_if = within_hours { … }");
     }
 }
 
@@ -83,6 +78,37 @@ void lint_check_planned_moves(struct lint *lint)
     for (int i = 0; i < rules->n_transitions && lint->group->n_nodes > 1; i++) {
         if (rules->transition[i].on == FSM_RELEASED) {
             check_reason(lint, i);
+        }
+    }
+}
+
+static bool has_read_window(const struct policy *policy)
+{
+    for (int i = 0; i < policy->read_log.count; i++) {
+        if (policy->read_log.read[i].what == READ_WALL_MINUTE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void lint_check_planned_windows(struct lint *lint)
+{
+    struct policy *policy = lint->policy;
+
+    for (int i = 0; i < policy->table.rules.n_transitions; i++) {
+        const struct policy_transition *source = &policy->table.transition[i];
+        struct host_location place = {source->file, source->line};
+
+        if (policy->table.rules.transition[i].on != FSM_RELEASED) {
+            continue;
+        }
+        evaluate_reason(policy, i, OWNER);
+        if (policy->read[OWNER] != 0 && has_read_window(policy)) {
+            lint_warn(
+                lint, place,
+                "the time window is part of this planned move's reason, so a failback undoes the "
+                "move when the window ends; write only_if = within_hours { … }");
         }
     }
 }
