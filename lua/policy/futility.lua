@@ -10,6 +10,7 @@ local futility = {}
 
 local RECOVERY = 120 -- seconds that a service gets to recover after an outage
 local REFUSAL  = 400 -- a probe value from here up is the error code of a service that runs but refuses requests
+local NO_STORAGE = 452 -- the value of an SMTP probe if the server's disk is full; RFC 5321, 4.2.2
 
 -- Upper bound in seconds for a probe to connect. Without it, repeated brief address conflicts could invalidate every
 -- slow probe result.
@@ -147,6 +148,16 @@ local function explain_full_share(list, node)
     return nil
 end
 
+-- A mail server reports a full disk long before the disk probe has failed.
+local function explain_full_disk(list, node)
+    for name, p in pairs(list.probes) do
+        if p.kind == "smtp" and node[name].last == "failed" and node[name].value == NO_STORAGE then
+            return "a restart frees no disk space"
+        end
+    end
+    return nil
+end
+
 -- Address conflicts -------------------------------------------------------------------------------------------
 
 ---@class AddressConflict
@@ -237,7 +248,11 @@ function futility.explain_restart(list, node)
     if node.silent ~= false or node.running == nil then
         return node.name .. " can't be reached"
     end
-    return explain_requirement(list, node, list.shared_requirements) or explain_full_share(list, node)
+    local why = explain_requirement(list, node, list.shared_requirements) or explain_full_share(list, node)
+    if why or list:find_broken_resource(node) then
+        return why
+    end
+    return explain_full_disk(list, node)
 end
 
 --- Explains why a restart of a required service would not cure the failure of its probe.
@@ -256,6 +271,8 @@ function futility.explain_service_restart(list, node, i, name)
         return ("%s fails on all servers alike, so a restart would not help"):format(name)
     elseif node[name].latency >= futility.HANG then -- The service may be waiting for the file server.
         return (futility.find_outage(list, list.shared_requirements))
+    elseif node[name].value == NO_STORAGE then
+        return explain_full_disk(list, node)
     end
     return nil
 end
