@@ -43,6 +43,9 @@ local function check_results(guard, ...)
         guard_text.reject_result(("%s: a guard must return true or false, not %s")
             :format(guard_text.where(guard), holds == nil and "nothing" or "a " .. type(holds)))
     end
+    if not holds and type(why) == "string" and guard_text.is_own_condition[guard] then
+        why = ("%s (only_if at %s)"):format(why, guard_text.where(guard):match "[^/]*$")
+    end
     return holds, why, again and duration.parse(again)
 end
 

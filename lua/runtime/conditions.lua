@@ -1,7 +1,8 @@
 --- Merges and applies the key `only_if`. Its merged form is a table of guards: a list, and others by name.
 
-local guards = require "guards"
-local tables = require "tables"
+local guard_text = require "guard_text"
+local guards     = require "guards"
+local tables     = require "tables"
 
 local conditions = {}
 
@@ -34,6 +35,7 @@ function conditions.merge(source, inherited, owner)
         local is_named = type(name) == "string"
         if guard then
             conditions.check_guard(source, owner, "only_if", guard)
+            guard_text.is_own_condition[guard] = guard_text.get_call(guard).name == nil
         elseif is_named and not merged[name] and source.removes(name) then
             source.refuse(owner, ("this only_if inherits no '%s'; there are: %s")
                 :format(name, table.concat(tables.list_keys(merged), ", ")))

@@ -97,7 +97,7 @@ function Node:condition_of(name) end
 ---@field epoch integer  a counter that rises each time a node is given ownership of the group
 ---@field paused boolean
 ---@field stopped boolean  an operator has stopped the group; `paused` is then false
----@field moves number[]      age in seconds of each recent unplanned move
+---@field moves number[]      age in seconds of the last 32 unplanned moves; a restart of batond drops those older than a day
 ---@field floating string?    the first floating address, such as "10.9.0.100/24"
 ---@field interface string?   the network interface for the first floating address
 ---@field addresses Address[]  all floating addresses
@@ -130,7 +130,7 @@ param = {}
 ---@class Transition
 ---@field from "Standby"|"Degraded"|"Active"  the state of the node that the guards get. "Degraded" is the last resort:
 ---   it applies only while the service is down. "Active" is a planned move off that node, with to = "Standby"
----@field to "FailingOver"|"FailingBack"|"Standby"  hooks can veto all but "FailingOver"
+---@field to "FailingOver"|"FailingBack"|"Standby"  hooks can't veto an automatic "FailingOver"
 ---@field when? Guard  a guard: a function(node, group) that returns true or false, a reason, and the seconds after which
 ---   to call it again
 ---@field only_if? Guard|table<string|integer, Guard|false>  a further guard, which adds to those of the base
@@ -290,7 +290,7 @@ function probe.http(spec) end
 ---@field per_server? boolean  the command runs once for all groups on a server that have this probe (default: false)
 
 --- Returns a probe that runs a command. Exit code 0 is ok, any other is failed. An ssh error, a timeout and a
---- command that can't be run (126, 127) are unknown.
+--- command that can't be run (126, 127) are unknown. To make a hang a failure, end it earlier: `timeout 3 COMMAND`.
 ---@param spec ExecProbe
 ---@return Probe
 function probe.exec(spec) end

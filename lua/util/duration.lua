@@ -47,11 +47,13 @@ function duration.to_seconds(value, name)
     return seconds
 end
 
---- Formats a duration as "4 s" or "2.5 s". Unlike "%d", this accepts fractions.
+--- Formats a duration as "4 s", "2.5 s" or "1 h 56 min". Unlike "%d", this accepts fractions.
 ---@param s number  seconds
 ---@return string
 function duration.format(s)
-    if s >= 10 or s == math.floor(s) then
+    if s > 3600 then
+        return ("%d h %d min"):format(s // 3600, s % 3600 // 60)
+    elseif s >= 10 or s == math.floor(s) then
         return ("%d s"):format(math.floor(s + 0.5))
     end
     return ("%.1f s"):format(s)

@@ -1,6 +1,7 @@
 --- Remembers how each guard was made, so that `baton policy check` can print the condition of a transition.
 
 local guard_text = {
+    is_own_condition = {}, -- by guard: true for a function that a policy has written in an only_if
     where = function(_) return "?" end, -- "file:line" of a function; the policy loader sets this and the next
     lacks_return = function(_) return false end,
     -- The prelude replaces this by a clock with which a guard's result stays cached until the next full minute.

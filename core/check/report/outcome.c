@@ -119,7 +119,7 @@ static void explain_outage(const struct controller *controller, struct text_buff
     } else if (group_is_busy(g)) {
         text_append(out, "the %s has not ended yet", group_move_kind_name(g->move.kind));
     } else if (service.level == SERVICE_UP) {
-        text_append(out, "no probe notices the fault");
+        text_append(out, "no probe notices the fault (your own commands are assumed to pass)");
     } else if (g->owner >= 0 && is_overruled(g, g->owner)) {
         text_append(out, "the policy calls %s healthy: %s", g->node[g->owner].name, service.why);
     } else if (!explain_objection(controller, out)) {

@@ -247,12 +247,18 @@ static void set_default_reason(
 static void explain_healthy(struct policy *policy, int node, char *why, size_t size)
 {
     const struct group_rules *rules = &policy->table.rules;
+    const char *failure = policy->group->node[node].standing.kept.why;
 
     for (int i = 0; i < rules->n_probes; i++) {
         const struct group_health *health = &policy->group->node[node].health.probe[i];
 
         if (rules->probe[i].custom) {
             memo_record_read(policy, READ_STATUS, node, i);
+            if (health->resting && failure[0] != '\0') {
+                snprintf(why, size, "ok as a standby, but not checked again: %.180s", failure);
+                text_repair_utf8(why);
+                return;
+            }
             if (!health->resting && health->status == GROUP_UNKNOWN) {
                 snprintf(why, size, "no fault so far; %s has no result yet", rules->probe[i].name);
                 return;

@@ -131,6 +131,7 @@ void hook_model_run_command(struct sim *sim, struct event *event)
     failure = find_failure(sim, name, "");
     event->applied = failure == NULL;
     if (failure != NULL) {
-        set_failure(event, name, failure);
+        sim_response_set_result(event, END_FAIL_TEXT, "%s", failure->out);
+        event->code = (int16_t)failure->code;
     }
 }

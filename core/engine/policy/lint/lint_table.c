@@ -1,4 +1,5 @@
 /* Lint checks of the values in the policy's table, which run none of the policy's functions. */
+#include "base/text.h"
 #include "engine/policy/lint/lint_internal.h"
 
 #include <stdio.h>
@@ -104,7 +105,7 @@ static void check_failover(struct lint *lint)
 {
     const struct policy_table *table = &lint->policy->table;
     struct host_location place = LINT_AT_TABLE;
-    const char *why = "the policy has no transition Standby → FailingOver, so";
+    char why[GROUP_TEXT_MAX] = "the policy has no transition Standby → FailingOver, so";
 
     for (int i = 0; i < table->rules.n_transitions; i++) {
         if (table->rules.transition[i].from == FSM_STANDBY &&
@@ -113,7 +114,10 @@ static void check_failover(struct lint *lint)
                 return;
             }
             place = (struct host_location){table->transition[i].file, table->transition[i].line};
-            why = "this guard can forbid a failover. While it does,";
+            snprintf(
+                why, sizeof why, "the guard %.180s can forbid a failover. While it does,",
+                table->transition[i].condition);
+            text_repair_utf8(why);
         }
     }
     lint_warn(
