@@ -76,6 +76,32 @@ local function fetch_node_line(list, node, report, periodic)
     end
 end
 
+local has_reported = {} -- by node
+
+-- A service that ran before its group was created may not have the floating address yet. That address is not lost.
+local function find_new_addresses(list, node, report)
+    local is_first_report = not has_reported[node] and not list:get_start_record().is_restored
+    has_reported[node] = true
+    if not is_first_report then
+        return
+    end
+    local missing, serves = {}, false
+    for i, r in ipairs(list) do
+        if r.address and report[i].state == "stopped" then
+            table.insert(missing, i)
+        elseif report[i].state ~= "running" then
+            return
+        elseif r.exclusive then
+            serves = true
+        end
+    end
+    if serves then
+        for _, i in ipairs(missing) do
+            list:set_added(node, i)
+        end
+    end
+end
+
 -- Marks the newly configured resources that are stopped, if all others run on the node.
 local function mark_added(list, node, report)
     local added, stopped = list.added[node], {}
@@ -183,7 +209,7 @@ local function run_checker(list, node, old, periodic, began)
     return holder.checker(node, choose_reuse_time(list, node, periodic), on_found)
 end
 
--- Returns true if the same statuses would give the same report again. Only OldResources marks a resource as added.
+-- Returns true if the same statuses would give the same report again.
 local function is_repeatable(list, node, report)
     local has_changing_field = report.age or #report.unproven_probes > 0 or next(list.added[node])
     return report.shows_watcher and not has_changing_field
@@ -206,6 +232,7 @@ local function build_report(list, node, statuses, old, periodic, began)
         table.move(record.old[node]:fetch_status(statuses), 1, #list, 1, report)
     end
     report.listener = resource_ports.apply(list, node, report, old)
+    find_new_addresses(list, node, report)
     mark_added(list, node, report)
     count_running(list, report)
     report.detail = describe(list, report)
