@@ -92,9 +92,6 @@ END
 wait_for 60 lab_on server02 test -e /run/held && lab_on server03 sh -c 'kill "$(cat /run/new.pid)"' &&
     lab_on server02 touch /run/released &
 check "a signal during the changes: all changes are undone" refuses 130 "All changes were undone" "${flags[@]}" --yes
-allow_root_login server02 no
-check "root login is disabled: all changes are undone" refuses 1 PermitRootLogin "${flags[@]}" --yes
-allow_root_login server02 prohibit-password
 
 # ---- By options, as on stock Debian, where the package has started the service everywhere --------
 

@@ -408,7 +408,6 @@ static int run_command(
         .daemon = {.reason = reason},
         .old = old,
         .saved = json_object(),
-        .added_keys = json_array(),
         .enabled = json_array(),
         .running = json_array(),
         .staying = json_object(),
@@ -425,7 +424,6 @@ static int run_command(
     new_wizard_fini(&change.wizard);
     json_decref(change.status);
     json_decref(change.saved);
-    json_decref(change.added_keys);
     json_decref(change.enabled);
     json_decref(change.running);
     json_decref(change.staying);

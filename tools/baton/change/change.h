@@ -28,7 +28,6 @@ struct change {
     struct config_source *draft;
     struct config *wanted;     /* loaded from `draft` */
     json_t *saved;             /* by path: the text that a file had before it was written */
-    json_t *added_keys;        /* pairs of a line of authorized_keys and its user */
     json_t *enabled, *running; /* names of units on the new server */
     json_t *staying;           /* by name: groups that keep running on a "reinstalled" server */
     json_t *left;              /* by server: why it could not be cleaned */

@@ -122,6 +122,22 @@ static void edit_node(const struct change *change, char **text, const struct con
     }
 }
 
+/* Names the new server's account, if that differs from the other servers'. */
+static void edit_account(const struct change *change, char **text, const struct config_group *group)
+{
+    const struct new_server *server = change->wizard.server;
+    struct xml_span login;
+
+    if (server->account == NULL ||
+        !config_node_uses_sudo(group, change_find_model(change, group))) {
+        return;
+    }
+    login = xml_edit_find(*text, find_node(*text, group, server->name), "ssh", NULL, NULL);
+    if (login.end != 0) {
+        xml_edit_set(text, login, "user", server->account);
+    }
+}
+
 /* Removes the <secret>s that `baton new` wrote for the group, unless they are still used. */
 static void remove_secrets(
     const struct change *change, char **text, const struct config_group *group)
@@ -165,6 +181,7 @@ static bool edit_group(struct change *change, char **text, const struct config_g
         }
         edit_node(change, text, group);
     }
+    edit_account(change, text, group);
     return true;
 }
 

@@ -54,6 +54,39 @@ static bool check_is_new(struct change *change, const struct config_group *group
     return true;
 }
 
+/* Sets the server's `account` if it can't have the account of the group's other servers. */
+static bool check_account(struct change *change, const struct config_group *group)
+{
+    struct wizard *wizard = &change->wizard;
+    struct new_server *server = wizard->server;
+    const struct config_node *model = change_find_model(change, group);
+    bool uses_sudo = config_node_uses_sudo(group, model);
+    bool is_usable;
+
+    if (model->ssh.user == NULL || model->ssh.identity == NULL || server->login == model) {
+        return true;
+    }
+    is_usable = new_is_admitted(wizard, server, model->ssh.user);
+    if (is_usable && uses_sudo) {
+        is_usable = new_has_free_sudo(wizard, server, model->ssh.user);
+    }
+    if (is_usable) {
+        return true;
+    }
+    if (uses_sudo) {
+        return new_choose_account(wizard, server);
+    }
+    if (strcmp(model->ssh.user, "root") != 0) {
+        return false; /* That group's commands must run as this very user. */
+    }
+    return new_fail(
+        wizard, BATON_REFUSED,
+        "%s admits no root login, so the group %s must use sudo. Install sudo on its other "
+        "servers, "
+        "add <set name=\"sudo\" value=\"true\"/> to its <policy> in %s, and run this command again",
+        server->name, group->name, group->file);
+}
+
 bool change_inspect_server(struct change *change, const char *host)
 {
     struct wizard *wizard = &change->wizard;
@@ -86,7 +119,8 @@ bool change_inspect_server(struct change *change, const char *host)
         json_object_set_new(
             change->staying, change->group[i]->name,
             json_boolean(change->is_reinstalled && change_is_serving(change, i)));
-        if (!check_is_new(change, change->group[i]) || !inspect_units(change, change->group[i])) {
+        if (!check_is_new(change, change->group[i]) || !check_account(change, change->group[i]) ||
+            !inspect_units(change, change->group[i])) {
             return false;
         }
     }
@@ -107,11 +141,8 @@ void change_print_joining(const struct change *change)
     size_t i;
 
     if (node->ssh.identity != NULL && node->ssh.user != NULL) {
-        fprintf(
-            out,
-            "  - trust the host key of %s, and let Baton's key log in as %s there, only from the "
-            "controller's addresses\n",
-            node->name, node->ssh.user);
+        fprintf(out, "  - trust the host key of %s\n", node->name);
+        new_print_account_plan(&change->wizard, node->name, node->ssh.user);
     }
     json_array_foreach(change->enabled, i, unit)
     {
@@ -147,21 +178,12 @@ static bool install_login(struct change *change, const struct config_node *node)
     char *line = node->ssh.known_hosts != NULL ? new_read_file(wizard, wizard->temp_hosts) : NULL;
     bool ok = node->ssh.known_hosts == NULL ||
               (line != NULL && change_write_host_key(change, node, line));
-    struct new_output output;
 
     free(line);
     if (!ok || node->ssh.identity == NULL || node->ssh.user == NULL) {
         return ok;
     }
-    line = new_format_authorized_key(wizard, wizard->server, node->ssh.identity);
-    ok = line != NULL && new_ssh_run(
-                             wizard, wizard->server, "add Baton's key", "add_authorized_key", line,
-                             node->ssh.user, &output);
-    if (ok && strstr(output.out, "added\n") != NULL) {
-        json_array_append_new(change->added_keys, json_pack("[s,s]", line, node->ssh.user));
-    }
-    free(line);
-    return ok;
+    return new_authorize_key(wizard, wizard->server, node->ssh.identity, node->ssh.user);
 }
 
 /* Returns the new server's results and the group's failures. Other servers may well be broken. */
@@ -213,36 +235,39 @@ static bool stop_units(struct change *change)
 
 bool change_prepare_server(struct change *change)
 {
-    /* batond logs in to a reinstalled server as soon as it can, and must find nothing running. */
-    bool ok = !change->is_reinstalled || stop_units(change);
+    struct wizard *wizard = &change->wizard;
+    bool ok = new_hold_signals(wizard);
 
-    change->wizard.server->boot_changed = true;
+    /* batond logs in to a reinstalled server as soon as it can, and must find nothing running. */
+    if (ok && change->is_reinstalled) {
+        ok = stop_units(change);
+    }
+    wizard->server->boot_changed = true;
     ok = ok && control_units(change, change->enabled, "disable");
     for (int i = 0; ok && i < change->n_groups; i++) {
-        ok = install_login(change, find_new_node(change, i)) &&
-             check_group(change, change->group[i]->name);
+        const struct config_node *node = find_new_node(change, i);
+        const char *group = change->group[i]->name;
+
+        ok = install_login(change, node) &&
+             new_expect_preflight(wizard, wizard->server, node->ssh.user, group) &&
+             check_group(change, group) && new_hold_signals(wizard);
     }
-    return ok && !new_interrupted && (change->is_reinstalled || stop_units(change));
+    if (ok && !change->is_reinstalled) {
+        ok = stop_units(change);
+    }
+    new_release_signals();
+    return ok;
 }
 
 bool change_restore_server(struct change *change)
 {
     struct wizard *wizard = &change->wizard;
-    struct new_output output;
-    const json_t *pair;
-    size_t i;
-    bool ok = !wizard->server->boot_changed || control_units(change, change->enabled, "enable");
+    bool ok = true;
 
-    if (json_array_size(change->added_keys) > 0) {
-        new_ssh_run(wizard, wizard->server, "clean up", "remove_check_files", "", "", &output);
-    }
-    json_array_foreach(change->added_keys, i, pair)
-    {
-        ok = new_ssh_run(
-                 wizard, wizard->server, "remove Baton's key", "remove_authorized_key",
-                 json_string_value(json_array_get(pair, 0)),
-                 json_string_value(json_array_get(pair, 1)), &output) &&
-             ok;
+    if (!wizard->on_windows) {
+        ok = new_undo_server(wizard, wizard->server);
+    } else if (wizard->server->boot_changed) {
+        ok = control_units(change, change->enabled, "enable");
     }
     return ok &&
            (!wizard->server->stopped ||

@@ -136,10 +136,7 @@ static void print_plan(const struct wizard *wizard)
     }
     for (server = wizard->server; server < end; server++) {
         if (!wizard->on_windows && server->login == NULL) {
-            fprintf(
-                out,
-                "  - let that key log in as root on %s, only from the controller's addresses\n",
-                server->name);
+            new_print_account_plan(wizard, server->name, server->account);
         }
         if (must_change_autostart(wizard, server)) {
             fprintf(
@@ -287,7 +284,7 @@ static bool run_preflight(struct wizard *wizard)
 static bool prepare_server(struct wizard *wizard, struct new_server *server)
 {
     if (!wizard->on_windows && server->login == NULL) {
-        if (!new_authorize_key(wizard, server) || !new_ssh_test_key(wizard, server)) {
+        if (!new_install_login(wizard, server)) {
             return false;
         }
         fprintf(wizard->out, "Logging in to %s with Baton's key works.\n", server->name);
@@ -303,9 +300,10 @@ static bool apply_plan(struct wizard *wizard)
     bool ok = new_write_files(wizard);
 
     for (server = wizard->server; ok && server < end; server++) {
-        ok = !new_interrupted && prepare_server(wizard, server);
+        ok = new_hold_signals(wizard) && prepare_server(wizard, server) &&
+             new_expect_preflight(wizard, server, server->account, wizard->group);
     }
-    ok = ok && run_preflight(wizard) && !new_interrupted;
+    ok = ok && new_hold_signals(wizard) && run_preflight(wizard) && new_hold_signals(wizard);
     for (server = wizard->server; ok && server < end; server++) {
         if (must_stop_service(wizard, server)) {
             ok = new_control_service(wizard, server, "stop");
@@ -314,7 +312,18 @@ static bool apply_plan(struct wizard *wizard)
             ok = new_control_service(wizard, server, "start");
         }
     }
-    return ok && new_commit_config(wizard);
+    ok = ok && new_commit_config(wizard);
+    new_release_signals();
+    return ok;
+}
+
+static bool restore_server(struct wizard *wizard, struct new_server *server)
+{
+    if (!wizard->on_windows) {
+        return new_undo_server(wizard, server);
+    }
+    return !server->boot_changed ||
+           new_control_service(wizard, server, server->enabled ? "enable" : "disable");
 }
 
 /* Undoes the changes made so far, and prints those that remain. Preserves `wizard->error`. */
@@ -325,9 +334,7 @@ static bool undo_changes(struct wizard *wizard)
     bool all = true;
 
     for (server = wizard->server; server < wizard->server + wizard->n_servers; server++) {
-        if ((server->key_added && !new_revoke_key(wizard, server)) ||
-            (server->boot_changed &&
-             !new_control_service(wizard, server, server->enabled ? "enable" : "disable"))) {
+        if (!restore_server(wizard, server)) {
             fprintf(wizard->out, "Could not undo a change: %s\n", wizard->error.text);
             all = false;
         }
@@ -336,7 +343,10 @@ static bool undo_changes(struct wizard *wizard)
             all = false;
         }
     }
-    new_remove_files(wizard);
+    if (!new_remove_files(wizard)) {
+        fprintf(wizard->out, "Could not undo a change: %s\n", wizard->error.text);
+        all = false;
+    }
     wizard->error = cause;
     return all;
 }
@@ -475,7 +485,8 @@ static bool start_group(struct wizard *wizard)
 static int run_wizard(struct wizard *wizard)
 {
     if (!new_load_config(wizard) || !new_prepare_askpass(wizard) || !new_prompt_all(wizard) ||
-        !detect_active_server(wizard) || !check_service_port(wizard)) {
+        !detect_active_server(wizard) || !check_service_port(wizard) ||
+        !new_choose_accounts(wizard)) {
         return new_report_failure(wizard, NEW_UNTOUCHED);
     }
     new_build_paths(wizard);

@@ -11,7 +11,10 @@
  *   new_controller.c ranks the controller's machine last, and says what needs the controller
  *   new_pool.c       the further steps in a pool of controllers; also for change.h
  *   new_server.c     inspects and changes a server
- *   new_ssh.c        host keys, logins and sudo, using the OpenSSH programs
+ *   new_host_key.c   ssh host keys
+ *   new_ssh.c        logins and sudo, using the OpenSSH programs
+ *   new_account.c    the account with which Baton logs in to a Linux server
+ *   new_undo.c       records and undoes the changes of a Linux server
  *   new_key.c        the line of authorized_keys that admits only the controllers
  *   new_winrm.c      runs scripts on a Windows server, using WinRM
  *   new_windows.c    detects NLB clusters and SmarterMail
@@ -31,6 +34,7 @@
 
 #define NEW_NONE        "none" /* The answer that means no port, address, share or fence. */
 #define NEW_UNTOUCHED   "Nothing was changed."
+#define NEW_OWN_ACCOUNT "baton-login" /* keys.sh creates and deletes it. */
 #define NEW_WORD_SIZE   256
 #define NEW_OUTPUT_SIZE 65536
 
@@ -51,7 +55,11 @@ struct new_server {
     char interface[NEW_WORD_SIZE];      /* the one for the floating address */
     bool joins_nlb;                     /* it is not in the NLB cluster yet */
     bool runs, enabled, has_address, has_disk, stopped;
-    bool key_added, boot_changed; /* An ssh key was added; autostart was changed. */
+    bool boot_changed; /* Autostart was changed. */
+
+    const char *account;     /* Linux: the user as whom batond will log in. */
+    char *undo;              /* Linux: the script that undoes the changes so far, or NULL. */
+    bool has_unknown_change; /* A change has not reported its undo. */
 };
 
 struct wizard {
@@ -89,6 +97,7 @@ struct wizard {
     char *password_file[2]; /* Windows: paths of the servers' and the share's password files. */
     char *key, *public_key, *known_hosts, *draft; /* Paths in the configuration's directory. */
     bool key_made, known_hosts_made;
+    char *old_known_hosts; /* The text that was replaced in that file, or NULL. */
 };
 
 /* Set to 1 when a signal such as SIGINT or SIGTERM interrupts `baton new`. */
@@ -212,9 +221,42 @@ bool new_has_property(const struct new_server *server, const char *kind, const c
 bool new_inspect_unit(struct wizard *wizard, struct new_server *server, const char *unit);
 bool new_control_units(
     struct wizard *wizard, struct new_server *server, const char *verb, const char *units);
-bool new_authorize_key(struct wizard *wizard, struct new_server *server);
-bool new_revoke_key(struct wizard *wizard, struct new_server *server);
 bool new_control_service(struct wizard *wizard, struct new_server *server, const char *verb);
+
+/* ---- new_account.c ---- */
+
+/* Fails if the account does not exist, or if sshd's settings keep it out. */
+bool new_is_admitted(struct wizard *wizard, struct new_server *server, const char *account);
+/* Fails unless the account becomes root without a password. */
+bool new_has_free_sudo(struct wizard *wizard, struct new_server *server, const char *account);
+/* These set `account`, of one server or of all. They change nothing there. */
+bool new_choose_account(struct wizard *wizard, struct new_server *server);
+bool new_choose_accounts(struct wizard *wizard);
+/* Returns true if some server's account is not root. */
+bool new_needs_sudo(const struct wizard *wizard);
+void new_print_account_plan(const struct wizard *wizard, const char *server, const char *account);
+/* Lets the private key in the file `key` log in. Creates NEW_OWN_ACCOUNT if that is named. */
+bool new_authorize_key(
+    struct wizard *wizard, struct new_server *server, const char *key, const char *account);
+/* Installs and tests the new group's key. Must be the server's first change: if root is refused,
+ * it undoes them all, chooses another account and writes the draft again. */
+bool new_install_login(struct wizard *wizard, struct new_server *server);
+
+/* ---- new_undo.c ---- */
+
+/* Begins a step that no signal interrupts, because a server would continue it during the undo. ssh
+ * inherits that. Returns false if a signal has arrived so far. On Windows, nothing is held. */
+bool new_hold_signals(const struct wizard *wizard);
+void new_release_signals(void);
+/* Like new_ssh_run, and records the undo that the function prints, also if it fails. */
+bool new_change_server(
+    struct wizard *wizard, struct new_server *server, const char *what, const char *function,
+    const char *first, const char *second);
+/* Records the undo for the files that the group's preflight will leave. `account` may be NULL. */
+bool new_expect_preflight(
+    struct wizard *wizard, struct new_server *server, const char *account, const char *group);
+/* Undoes the recorded changes. Fails if one may remain. Signals stay held. */
+bool new_undo_server(struct wizard *wizard, struct new_server *server);
 
 /* ---- new_key.c ---- */
 
@@ -229,6 +271,7 @@ char *new_format_authorized_key(
 struct new_output {
     char out[NEW_OUTPUT_SIZE];
     char last_error[512]; /* The last line of stderr. */
+    bool is_cut_off;      /* ssh has lost its connection, or was killed. */
     bool account_refused; /* Only for WinRM. */
 };
 
@@ -237,16 +280,13 @@ bool new_run_program(const char *const *argv, const char *input, struct new_outp
 /* Returns a password file's first line, malloc'd, or NULL with an error naming option `flag`. */
 char *new_read_password(struct wizard *wizard, const char *flag, const char *path);
 bool new_prepare_askpass(struct wizard *wizard);
-bool new_verify_host_key(struct wizard *wizard, struct new_server *server);
+int new_ssh_get_port(const struct wizard *wizard);
 bool new_ssh_log_in(struct wizard *wizard, struct new_server *server);
 /* Logs in with the user and key of a configured node, and sets the server's `login` if that works.
  * If the server `is_known`, its host key must be that of the node. */
 bool new_ssh_reuse_login(
     struct wizard *wizard, struct new_server *server, const struct config_node *node,
     bool is_known);
-/* Finds the node's lines in the text of a known_hosts file, which may be NULL. */
-void new_find_host_keys(
-    const struct config_node *node, const char *known_hosts, struct new_output *lines);
 void new_ssh_log_out(struct wizard *wizard, struct new_server *server);
 /* Runs a function of new_server.sh as root on the server, with two arguments. On failure, the error
  * reads "can't WHAT on HOST". */
@@ -256,8 +296,17 @@ bool new_ssh_run(
 /* Asks the server from which address this machine's login comes. */
 bool new_ssh_find_client(
     struct wizard *wizard, const struct new_server *server, char address[INET6_ADDRSTRLEN]);
-/* Checks that root can log in with Baton's key, as batond will. */
+/* Checks that the server's account can log in with Baton's key, as batond will. */
 bool new_ssh_test_key(struct wizard *wizard, const struct new_server *server);
+
+/* ---- new_host_key.c ---- */
+
+bool new_verify_host_key(struct wizard *wizard, struct new_server *server);
+/* Appends a line to the wizard's temporary known_hosts. */
+bool new_add_known_host(struct wizard *wizard, const char *line);
+/* Finds the node's lines in the text of a known_hosts file, which may be NULL. */
+void new_find_host_keys(
+    const struct config_node *node, const char *known_hosts, struct new_output *lines);
 
 /* ---- new_winrm.c ---- */
 
@@ -310,7 +359,9 @@ void new_print_group(const struct wizard *wizard, FILE *out);
 /* Writes the ssh key and known hosts, or the passwords, and the draft: the complete new
  * configuration under a temporary name. */
 bool new_write_files(struct wizard *wizard);
+bool new_write_draft(struct wizard *wizard);
 bool new_commit_config(struct wizard *wizard);
-void new_remove_files(struct wizard *wizard);
+/* Undoes new_write_files. */
+bool new_remove_files(struct wizard *wizard);
 
 #endif

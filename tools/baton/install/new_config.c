@@ -230,12 +230,9 @@ static void print_receiver(const struct wizard *wizard, FILE *out)
 
 static void print_settings(const struct wizard *wizard, FILE *out)
 {
-    bool is_unmounted = wizard->share[0] != '\0' && !wizard->share_mounted, needs_sudo = false;
+    bool is_unmounted = wizard->share[0] != '\0' && !wizard->share_mounted;
+    bool needs_sudo = new_needs_sudo(wizard);
 
-    for (int i = 0; i < wizard->n_servers; i++) {
-        needs_sudo |= wizard->server[i].login != NULL &&
-                      strcmp(wizard->server[i].login->ssh.user, "root") != 0;
-    }
     if (is_unmounted || needs_sudo) {
         fprintf(
             out, "    <policy>%s%s</policy>\n",
@@ -261,8 +258,8 @@ static void print_transport(const struct wizard *wizard, const struct new_server
         snprintf(text, sizeof text, " port=\"%d\"", (int)wizard->args->ssh_port);
     }
     fprintf(
-        out, "<ssh user=\"root\"%s identity=\"%s.ssh-key\" known-hosts=\"%s.known_hosts\"/>", text,
-        wizard->group, wizard->group);
+        out, "<ssh user=\"%s\"%s identity=\"%s.ssh-key\" known-hosts=\"%s.known_hosts\"/>",
+        server->account, text, wizard->group, wizard->group);
 }
 
 void new_print_group(const struct wizard *wizard, FILE *out)
@@ -347,7 +344,7 @@ bool new_write_private(struct wizard *wizard, const char *path, const char *text
 }
 
 /* Writes the new configuration to a temporary file: the old text, plus the new <group>. */
-static bool write_draft(struct wizard *wizard)
+bool new_write_draft(struct wizard *wizard)
 {
     char *old = wizard->existing != NULL ? new_read_file(wizard, wizard->file)
                                          : strdup("<baton>\n  <log to=\"journald\"/>\n</baton>\n");
@@ -436,7 +433,7 @@ static bool write_winrm_files(struct wizard *wizard)
         wizard->password_file[i] = ok ? strdup(path) : NULL;
         free(path);
     }
-    ok = ok && write_draft(wizard);
+    ok = ok && new_write_draft(wizard);
     for (int i = 0; ok && i < count_password_files(wizard); i++) {
         ok = chown_to_batond(wizard, wizard->password_file[i]);
     }
@@ -446,19 +443,19 @@ static bool write_winrm_files(struct wizard *wizard)
 /* A known_hosts of this name may be left from a removed group, and still serve another. */
 static bool write_ssh_files(struct wizard *wizard)
 {
-    char *hosts = new_read_file(wizard, wizard->temp_hosts), *old, *all;
+    char *hosts = new_read_file(wizard, wizard->temp_hosts), *old, *all = NULL;
     bool ok;
 
     wizard->known_hosts_made = access(wizard->known_hosts, F_OK) != 0;
-    old = wizard->known_hosts_made || wizard->existing == NULL
-              ? strdup("")
-              : new_read_file(wizard, wizard->known_hosts);
-    all = hosts != NULL && old != NULL ? text_format_alloc("%s%s", hosts, old) : NULL;
+    old = wizard->known_hosts_made ? strdup("") : new_read_file(wizard, wizard->known_hosts);
+    if (hosts != NULL && old != NULL) {
+        all = text_format_alloc("%s%s", hosts, wizard->existing != NULL ? old : "");
+    }
     ok = all != NULL && generate_ssh_key(wizard) &&
-         write_text_file(wizard, wizard->known_hosts, all) && write_draft(wizard) &&
+         write_text_file(wizard, wizard->known_hosts, all) && new_write_draft(wizard) &&
          chown_to_batond(wizard, wizard->key);
+    wizard->old_known_hosts = old;
     free(all);
-    free(old);
     free(hosts);
     return ok;
 }
@@ -477,7 +474,7 @@ bool new_write_files(struct wizard *wizard)
     }
     return (wizard->on_windows      ? write_winrm_files(wizard)
             : new_needs_key(wizard) ? write_ssh_files(wizard)
-                                    : write_draft(wizard)) &&
+                                    : new_write_draft(wizard)) &&
            (wizard->webhook_file == NULL || chown_to_batond(wizard, wizard->webhook_file));
 }
 
@@ -490,7 +487,7 @@ bool new_commit_config(struct wizard *wizard)
            new_fail(wizard, BATON_IO, "%s can't be written: %s", wizard->file, strerror(errno));
 }
 
-void new_remove_files(struct wizard *wizard)
+bool new_remove_files(struct wizard *wizard)
 {
     unlink(wizard->draft);
     if (wizard->webhook_file != NULL) {
@@ -499,11 +496,14 @@ void new_remove_files(struct wizard *wizard)
     for (int i = 0; i < 2 && wizard->password_file[i] != NULL; i++) {
         unlink(wizard->password_file[i]);
     }
-    if (wizard->known_hosts_made) {
-        unlink(wizard->known_hosts);
-    }
     if (wizard->key_made) {
         unlink(wizard->key);
         unlink(wizard->public_key);
     }
+    if (wizard->known_hosts_made) {
+        unlink(wizard->known_hosts);
+    } else if (wizard->old_known_hosts != NULL) {
+        return write_text_file(wizard, wizard->known_hosts, wizard->old_known_hosts);
+    }
+    return true;
 }

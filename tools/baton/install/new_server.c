@@ -91,41 +91,6 @@ bool new_inspect_unit(struct wizard *wizard, struct new_server *server, const ch
     return true;
 }
 
-/* Frees `line`. Fails if it is NULL. */
-static bool edit_authorized_keys(
-    struct wizard *wizard, struct new_server *server, const char *function, char *line,
-    struct new_output *output)
-{
-    bool ok = line != NULL &&
-              new_ssh_run(
-                  wizard, server, "change root's authorized_keys", function, line, "root", output);
-
-    free(line);
-    return ok;
-}
-
-bool new_authorize_key(struct wizard *wizard, struct new_server *server)
-{
-    struct new_output output;
-    char *line = new_format_authorized_key(wizard, server, wizard->key);
-
-    server->key_added = wizard->key_made; /* Even an interrupted ssh may have added the key. */
-    if (!edit_authorized_keys(wizard, server, "add_authorized_key", line, &output)) {
-        return false;
-    }
-    server->key_added = strstr(output.out, "added\n") != NULL;
-    return true;
-}
-
-bool new_revoke_key(struct wizard *wizard, struct new_server *server)
-{
-    struct new_output output;
-
-    new_ssh_run(wizard, server, "clean up", "remove_check_files", "", "", &output);
-    return edit_authorized_keys(
-        wizard, server, "remove_authorized_key", new_read_public_key(wizard, wizard->key), &output);
-}
-
 bool new_control_units(
     struct wizard *wizard, struct new_server *server, const char *verb, const char *units)
 {
@@ -133,7 +98,10 @@ bool new_control_units(
     char what[5 * NEW_WORD_SIZE];
 
     snprintf(what, sizeof what, "%s %s", verb, units);
-    return run_function(wizard, server, what, "control_unit", verb, units, &output);
+    if (wizard->on_windows) {
+        return new_run_powershell(wizard, server, what, "control_unit", verb, units, &output);
+    }
+    return new_change_server(wizard, server, what, "change_units", verb, units);
 }
 
 bool new_control_service(struct wizard *wizard, struct new_server *server, const char *verb)

@@ -116,11 +116,5 @@ control_unit() {
     systemctl "$1" -- $2
 }
 
-# Removes what a preflight has left on a server that has never had a fencing token.
-remove_check_files() {
-    find /var/lib/baton-fencing-tokens -name '*@try*' -delete 2>/dev/null
-    ! rmdir /var/lib/baton-fencing-tokens 2>/dev/null || rm -rf /run/baton-node-*
-}
-
 # Terminates a login banner that lacks a final newline.
 echo

@@ -1,4 +1,4 @@
-/* Handles host keys, logins and sudo for `baton new`, using the OpenSSH programs. */
+/* Handles logins and sudo for `baton new`, using the OpenSSH programs. */
 #include "new.h"
 
 #include "base/embed.h"
@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #define SUDO_TRIES 3
+#define SSH_FAILED 255 /* The exit code for an error of ssh itself. */
 
 EMBED_TEXT(new_server_sh, BATON_NEW_SERVER_SH);
 EMBED_TEXT(new_cgroup_sh, BATON_CGROUP_SH);
@@ -31,6 +32,8 @@ EMBED_TEXT(new_members_sh, BATON_MEMBERS_SH);
 EMBED_TEXT(new_unit_boot_sh, BATON_UNIT_BOOT_SH);
 EMBED_TEXT(new_askpass_sh, BATON_NEW_ASKPASS_SH);
 EMBED_TEXT(new_keys_sh, BATON_KEYS_SH);
+EMBED_TEXT(new_account_sh, BATON_ACCOUNT_SH);
+EMBED_TEXT(new_undo_sh, BATON_UNDO_SH);
 
 static void read_captured_output(int fd, char *text, size_t size)
 {
@@ -89,101 +92,15 @@ bool new_run_program(const char *const *argv, const char *input, struct new_outp
         close(fd[i]);
     }
     posix_spawn_file_actions_destroy(&actions);
+    output->is_cut_off = !WIFEXITED(status) || WEXITSTATUS(status) == SSH_FAILED;
     return status == 0;
 }
 
-static int get_port(const struct wizard *wizard)
+int new_ssh_get_port(const struct wizard *wizard)
 {
     return wizard->args->ssh_port != 0                             ? (int)wizard->args->ssh_port
            : wizard->model != NULL && wizard->model->ssh.port != 0 ? wizard->model->ssh.port
                                                                    : 22;
-}
-
-static bool is_fingerprint_listed(const char *list, const char *fingerprint)
-{
-    size_t len = strlen(fingerprint);
-    const char *at = strstr(list, fingerprint);
-
-    return at != NULL && (at == list || at[-1] == ',') && (at[len] == '\0' || at[len] == ',');
-}
-
-/* Fetches the server's host key of this type, as a known_hosts line and as a fingerprint. */
-static bool scan_host_key(
-    const struct wizard *wizard, const struct new_server *server, const char *type,
-    struct new_output *line, char fingerprint[128])
-{
-    struct new_output listed;
-    const char *key;
-    char port[16];
-
-    snprintf(port, sizeof port, "%d", get_port(wizard));
-    if (!new_run_program(
-            (const char *[]){"ssh-keyscan", "-t", type, "-p", port, server->address, NULL}, NULL,
-            line)) {
-        return false;
-    }
-    /* Keep only the first host key. Since OpenSSH 9.8, comment lines precede it. */
-    key = line->out;
-    while (key[0] == '#' && strchr(key, '\n') != NULL) {
-        key = strchr(key, '\n') + 1;
-    }
-    memmove(line->out, key, strlen(key) + 1);
-    line->out[strcspn(line->out, "\n")] = '\0';
-    return new_run_program(
-               (const char *[]){"ssh-keygen", "-l", "-f", "-", NULL}, line->out, &listed) &&
-           sscanf(listed.out, "%*s %127s", fingerprint) == 1;
-}
-
-static bool add_known_host(struct wizard *wizard, const char *line)
-{
-    FILE *file = fopen(wizard->temp_hosts, "ae");
-    bool ok = file != NULL && fprintf(file, "%s\n", line) > 0;
-
-    ok = (file == NULL || fclose(file) == 0) && ok;
-    return ok ||
-           new_fail(
-               wizard, BATON_IO, "%s can't be written: %s", wizard->temp_hosts, strerror(errno));
-}
-
-bool new_verify_host_key(struct wizard *wizard, struct new_server *server)
-{
-    static const char *const types[] = {"ed25519", "ecdsa", "rsa"};
-    const char *named = wizard->args->host_keys;
-    struct new_output line;
-    char fingerprint[128];
-    bool seen = false;
-    size_t i;
-
-    for (i = 0; i < sizeof types / sizeof types[0] && !new_interrupted; i++) {
-        if (!scan_host_key(wizard, server, types[i], &line, fingerprint)) {
-            continue;
-        }
-        seen = true;
-        fprintf(wizard->out, "%s presents the host key %s\n", server->host, fingerprint);
-        if (named == NULL) {
-            fprintf(
-                wizard->out,
-                "Compare it on the server's console: ssh-keygen -lf /etc/ssh/ssh_host_%s_key.pub\n",
-                types[i]);
-            return new_prompt_yes_no(wizard, "Is it the same fingerprint?", "--host-keys") &&
-                   add_known_host(wizard, line.out);
-        }
-        if (is_fingerprint_listed(named, fingerprint)) {
-            return add_known_host(wizard, line.out);
-        }
-    }
-    if (seen) {
-        return new_fail(
-            wizard, BATON_REFUSED,
-            "no host key of %s is in --host-keys. Another machine may answer in its place. "
-            "Compare on its console: ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub",
-            server->host);
-    }
-    return new_fail(
-        wizard, BATON_IO,
-        "no ssh server answers at %s port %d. Check the address, and start sshd there or name its "
-        "port with --ssh-port. On a Windows server run: Enable-PSRemoting -Force",
-        server->address, get_port(wizard));
 }
 
 char *new_read_password(struct wizard *wizard, const char *flag, const char *path)
@@ -256,11 +173,14 @@ static bool run_ssh(
     const struct wizard *wizard, const struct new_server *server, struct ssh_args *words, char *key,
     const char *command, const char *input, struct new_output *output)
 {
-    char *user = strdup(key != NULL ? "root" : wizard->user);
+    char *user = strdup(key != NULL ? server->account : wizard->user);
     char *known_hosts = strdup(wizard->temp_hosts);
     struct config_node node = {
         .ssh = {
-            .user = user, .port = get_port(wizard), .identity = key, .known_hosts = known_hosts}};
+            .user = user,
+            .port = new_ssh_get_port(wizard),
+            .identity = key,
+            .known_hosts = known_hosts}};
     bool ok;
 
     if (server->login != NULL) {
@@ -378,7 +298,7 @@ bool new_ssh_log_in(struct wizard *wizard, struct new_server *server)
         return new_fail(
             wizard, BATON_REFUSED, "%s can't log in to %s: %s\n%s", wizard->user, server->host,
             output.last_error,
-            root ? "Debian allows root logins only by key. Name a user that may use sudo: --user"
+            root ? "Baton needs no root login. Name a user that may use sudo: --user"
                  : "Check the user and the password; in a script, use --password-file");
     }
     return root || check_sudo_access(wizard, server);
@@ -412,9 +332,10 @@ bool new_ssh_run(
     char *functions = node_script_library();
     char *call = ssh_quote_argv((const char *[]){function, first, second, NULL});
     char *input = text_format_alloc(
-        "%s\n%s\n%s%s%s%s%s%s%s%s%s", server->password != NULL ? server->password : "", functions,
-        new_cgroup_sh, new_properties_sh, new_failed_stop_sh, new_unit_sh, new_members_sh,
-        new_unit_boot_sh, new_keys_sh, new_server_sh, call);
+        "%s\n%s\n%s%s%s%s%s%s%s%s%s%s%s", server->password != NULL ? server->password : "",
+        functions, new_cgroup_sh, new_properties_sh, new_failed_stop_sh, new_unit_sh,
+        new_members_sh, new_unit_boot_sh, new_undo_sh, new_keys_sh, new_account_sh, new_server_sh,
+        call);
     bool ok = run_as_user(wizard, server, command, input, output);
 
     frame_free_string(input);
@@ -422,19 +343,6 @@ bool new_ssh_run(
     free(functions);
     return ok ||
            new_fail(wizard, BATON_IO, "can't %s on %s: %s", what, server->host, output->last_error);
-}
-
-void new_find_host_keys(
-    const struct config_node *node, const char *known_hosts, struct new_output *lines)
-{
-    char *host = node->ssh.port != 0 && node->ssh.port != 22
-                     ? text_format_alloc("[%s]:%d", node->address, node->ssh.port)
-                     : strdup(node->address);
-
-    new_run_program(
-        (const char *[]){"ssh-keygen", "-q", "-F", host, "-f", "/dev/stdin", NULL}, known_hosts,
-        lines);
-    free(host);
 }
 
 /* Returns false if another user could choose the key that root's ssh opens, or edit its ssh_config,
@@ -471,7 +379,7 @@ bool new_ssh_reuse_login(
         new_find_host_keys(node, known_hosts, &output);
         free(known_hosts);
         output.out[strcspn(output.out, "\n")] = '\0';
-        add_known_host(wizard, output.out);
+        new_add_known_host(wizard, output.out);
     }
     server->login = node;
     if (!new_ssh_run(wizard, server, "log in", "echo", "logged", "in", &output) ||
@@ -512,8 +420,8 @@ bool new_ssh_test_key(struct wizard *wizard, const struct new_server *server)
     return run_ssh(wizard, server, &words, wizard->key, "true", NULL, &output) ||
            new_fail(
                wizard, BATON_REFUSED,
-               "%s does not let root in by Baton's key: %s\nIts sshd_config needs "
-               "\"PermitRootLogin "
-               "prohibit-password\", and no AllowUsers or AuthorizedKeysFile that keeps root out",
-               server->host, output.last_error);
+               "%s does not let %s in by Baton's key: %s\nIts sshd logs the reason. Name another "
+               "account "
+               "with --user, or install a key by hand; see baton-floating-ip(7)",
+               server->host, server->account, output.last_error);
 }

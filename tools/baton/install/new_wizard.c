@@ -53,6 +53,7 @@ void new_wizard_fini(struct wizard *wizard)
         new_ssh_log_out(wizard, &wizard->server[i]);
         json_decref(wizard->server[i].facts);
         free(wizard->server[i].password);
+        free(wizard->server[i].undo);
     }
     unlink(wizard->temp_hosts);
     rmdir(wizard->temp_dir);
@@ -68,6 +69,7 @@ void new_wizard_fini(struct wizard *wizard)
     free(wizard->key);
     free(wizard->public_key);
     free(wizard->known_hosts);
+    free(wizard->old_known_hosts);
     free(wizard->draft);
     free(wizard->webhook_file);
 }
