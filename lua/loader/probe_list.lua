@@ -45,6 +45,17 @@ local function make_port_probe(r)
         tripwire = REQUESTS[r.port] and r.tripwire }
 end
 
+-- The certificate is not verified: no restart or move would renew it.
+local function make_page_probe(r)
+    if r.port and r.page:find "^https?://" then
+        return probe.http { url = r.page, verify = false }
+    elseif r.port and r.page:find "^/" then
+        local is_https = r.port == 443 or r.port == 8443
+        return probe.http { port = r.port, path = r.page, scheme = is_https and "https" or "http", verify = false }
+    end
+    error(('%s: a page is a path or a URL, and needs a port: port="80" page="/health"'):format(r.name), 0)
+end
+
 -- MySQL blocks hosts that connect without logging in (max_connect_errors), so this probe runs on the node itself.
 local MYSQL_PORT = 3306
 local MYSQL = script_file "probe/mysql.sh"
@@ -146,11 +157,14 @@ local function make_free_name(list, name, r)
     return name .. "_" .. r.name:lower():gsub("%W", "_"):sub(1, 50)
 end
 
--- Returns a resource's probes by name: those that it lists, and those of its `port` and `check`.
+-- Returns a resource's probes by name: those that it lists, and those of its `port`, `page` and `check`.
 local function collect_probes(list, r, set)
     local probes = tables.merge({}, r.probes or {})
     if r.port and not has_port_probe(r) then
         probes[make_free_name(list, "service", r)] = make_port_probe(r)
+    end
+    if r.page then
+        probes[make_free_name(list, "web_page", r)] = make_page_probe(r)
     end
     local command_probe = make_command_probe(r, set)
     if command_probe then
@@ -209,6 +223,9 @@ local function add_required_resource(list, name, r, set)
         probes = { [name] = make_port_probe(r) }
     else
         probes = { [name] = make_running_probe(list, r, set) }
+    end
+    if r.page then
+        probes[name .. "_page"] = make_page_probe(r)
     end
     if r.check then
         probes[name .. "_check"] = make_command_probe(r, set)

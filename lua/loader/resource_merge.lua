@@ -12,7 +12,7 @@ local resource_merge = {}
 -- The tags whose Lua module has another name. Any other tag loads the module of its own name.
 local MODULES = { unit = "systemd", service = "windows", ["iis-pool"] = "iis", compose = "container" }
 
-local OPTIONS = { "port", "expect", "shared_port", "check", "start_timeout", "stop_timeout", "start_hook",
+local OPTIONS = { "port", "expect", "page", "shared_port", "check", "start_timeout", "stop_timeout", "start_hook",
     "before_start" }
 
 local function flatten(items, into)

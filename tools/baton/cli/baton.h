@@ -26,6 +26,7 @@ enum {
 #define SOCKET_DEFAULT "/run/baton/control.sock"
 #define CONFIG_DEFAULT "/etc/baton/baton.xml"
 
+#define ARGS_LIST_SIZE 1024
 #define ARGS_SETS_MAX  64
 #define ARGS_COUNT_MAX 4096
 
@@ -40,7 +41,9 @@ struct args {
     const char *node, *kind, *search, *probe, *at;
     int64_t limit; /* --limit; 0 if the option was not given */
     int64_t seed, faults, depth, seeds, jobs, time_ms;
-    const char *servers, *user, *host_keys, *password_file, *unit, *port, *address, *share, *fence;
+    const char *servers, *user, *host_keys, *password_file, *address, *share, *fence;
+    char units[ARGS_LIST_SIZE], ports[ARGS_LIST_SIZE]; /* comma-separated; empty if not given */
+    const char *with, *page, *mail_policy;
     const char *shape, *device, *directory, *notify, *mail_server;
     const char *share_user, *share_password_file;
     int64_t ssh_port, winrm_port;

@@ -1,5 +1,6 @@
 #include "options.h"
 
+#include "base/names.h"
 #include "base/spelling.h"
 
 #include <errno.h>
@@ -11,6 +12,7 @@
 
 #define FLAG(member)       {OPTION_FLAG, NULL, offsetof(struct args, member), 0, 0}
 #define TEXT(member, word) {OPTION_TEXT, word, offsetof(struct args, member), 0, 0}
+#define LIST(member, word) {OPTION_LIST, word, offsetof(struct args, member), 0, 0}
 #define NUMBER(member, word, min, max)                                                             \
     {OPTION_NUMBER, word, offsetof(struct args, member), min, max}
 #define DURATION(member) {OPTION_DURATION, "DURATION", offsetof(struct args, member), 0, 0}
@@ -127,8 +129,12 @@ const struct option_row option_rows[] = {
      "file with the password on its first line"},
     {"new", "shape", TEXT(shape, "share|disk|proxy"),
      "data on a share, on a disk, or none (proxy)"},
-    {"new", "unit", TEXT(unit, "UNIT"), "the systemd unit, or the Windows service"},
-    {"new", "port", TEXT(port, "N"), "the TCP port to probe, or none"},
+    {"new", "unit", LIST(units, "UNIT"), "systemd unit or Windows service; repeatable"},
+    {"new", "with", TEXT(with, "UNIT,UNIT"), "its companions, or none (default: as found)"},
+    {"new", "port", LIST(ports, "N"), "the TCP port to probe, or none; one per unit"},
+    {"new", "page", TEXT(page, "PATH|URL"), "the web page to probe, or none"},
+    {"new", "mail-policy", TEXT(mail_policy, "hot|cold|none"),
+     "the standby for Postfix with Dovecot"},
     {"new", "address", TEXT(address, "IP"), "floating address for clients, or \"none\""},
     {"new", "share", TEXT(share, "DIRECTORY"), "shared data directory, or \"none\""},
     {"new", "share-user", TEXT(share_user, "USER"), "Windows share account (default: --user)"},
@@ -253,6 +259,16 @@ static bool parse_set_option(struct args *args, char *why, size_t why_size)
     return true;
 }
 
+static bool parse_list_option(const struct option_row *row, char *list, char *why, size_t why_size)
+{
+    if (strlen(list) + strlen(", ") + strlen(optarg) >= ARGS_LIST_SIZE) {
+        snprintf(why, why_size, "the values of --%s are too long", row->name);
+        return false;
+    }
+    names_append(list, ARGS_LIST_SIZE, optarg);
+    return true;
+}
+
 static bool parse_option(
     const char *command, const char *name, struct args *args, char *why, size_t why_size)
 {
@@ -271,6 +287,8 @@ static bool parse_option(
     case OPTION_TEXT:
         *(const char **)member = optarg;
         break;
+    case OPTION_LIST:
+        return parse_list_option(row, member, why, why_size);
     case OPTION_NUMBER:
         return parse_numeric_option(row, member, why, why_size);
     case OPTION_DURATION:

@@ -7,6 +7,7 @@
 enum option_type {
     OPTION_FLAG = 0, /* sets a bool */
     OPTION_TEXT,     /* sets a const char * */
+    OPTION_LIST,     /* appends to a comma-separated list of ARGS_LIST_SIZE bytes */
     OPTION_NUMBER,   /* sets an int64_t */
     OPTION_DURATION, /* sets an int64_t, in milliseconds */
     OPTION_SETTING,  /* adds NAME=VALUE to args.set */

@@ -4,14 +4,10 @@
 #include "baton/cli/context.h"
 #include "baton/verify/preflight.h"
 
-#include <errno.h>
-#include <netdb.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
-#define CONNECT_S  5
 #define SERVING_MS 120000 /* Time to wait for the service: 3 starts may take 30 s each. */
 #define POLL_MS    250
 
@@ -23,11 +19,12 @@ static const char *get_exclusive_resource(
     return server->has_disk ? wizard->device : wizard->floating;
 }
 
-/* Selects the active node: the server with the disk or floating IP, else one running the
- * service. */
+/* Selects the active node: the server with the disk or floating IP, else the one that runs
+ * most of the named units. */
 static bool detect_active_server(struct wizard *wizard)
 {
     struct new_server *server, *runs = NULL;
+    int most = 0;
 
     for (server = wizard->server; server < wizard->server + wizard->n_servers; server++) {
         if (server->has_address && wizard->owner != NULL && wizard->has_nlb) {
@@ -45,9 +42,12 @@ static bool detect_active_server(struct wizard *wizard)
                 get_exclusive_resource(wizard, server), server->name);
         }
         wizard->owner = server->has_address || server->has_disk ? server : wizard->owner;
-        runs = runs == NULL && server->runs && wizard->shape != NEW_PROXY ? server : runs;
+        if (server->n_running > most && wizard->shape != NEW_PROXY) {
+            runs = server;
+            most = server->n_running;
+        }
     }
-    if (wizard->owner != NULL && !wizard->owner->runs && runs != NULL) {
+    if (wizard->owner != NULL && wizard->owner->n_running == 0 && runs != NULL) {
         return new_fail(
             wizard, BATON_REFUSED, "%s is on %s, but %s runs on %s. Stop the service, or remove %s",
             get_exclusive_resource(wizard, wizard->owner), wizard->owner->name, wizard->unit,
@@ -70,48 +70,21 @@ static bool must_stop_service(const struct wizard *wizard, const struct new_serv
 
 static bool must_start_service(const struct wizard *wizard, const struct new_server *server)
 {
-    return !server->runs && wizard->shape == NEW_PROXY;
-}
+    bool is_taken_over = server == wizard->owner && server->runs;
+    bool must_run = is_taken_over || wizard->shape == NEW_PROXY;
 
-bool new_can_connect(const char *address, int port, int timeout_s)
-{
-    struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST}, *found;
-    struct timeval timeout = {timeout_s, 0};
-    char service[16];
-    int fd, cause;
-    bool ok;
-
-    snprintf(service, sizeof service, "%d", port);
-    if (getaddrinfo(address, service, &hints, &found) != 0) {
-        errno = EINVAL;
-        return false;
-    }
-    fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    ok = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout) == 0 &&
-         connect(fd, found->ai_addr, found->ai_addrlen) == 0;
-    cause = errno == EINPROGRESS ? ETIMEDOUT : errno;
-    if (fd >= 0) {
-        close(fd);
-    }
-    freeaddrinfo(found);
-    errno = cause;
-    return ok;
+    return must_run && !server->runs_all;
 }
 
 /* Checks that a running service's port is reachable. If the probe could not reach the port, Baton
  * would restart a healthy service and then move it. */
 static bool check_service_port(struct wizard *wizard)
 {
-    for (int i = 0; wizard->port != 0 && i < wizard->n_servers; i++) {
+    for (int i = 0; i < wizard->n_servers; i++) {
         const struct new_server *server = &wizard->server[i];
 
-        if (server->runs && !must_stop_service(wizard, server) &&
-            !new_can_connect(server->address, wizard->port, CONNECT_S)) {
-            return new_fail(
-                wizard, BATON_REFUSED,
-                "%s runs on %s, but %s port %d does not answer: %s. Baton would restart it. Let it "
-                "listen on all addresses and open the firewall, or use --port none",
-                wizard->unit, server->name, server->address, wizard->port, strerror(errno));
+        if (!must_stop_service(wizard, server) && !new_check_ports(wizard, server)) {
+            return false;
         }
     }
     return true;
@@ -165,7 +138,7 @@ static void print_plan(const struct wizard *wizard)
         fprintf(out, "  - keep the address %s on %s\n", wizard->floating, server->name);
     } else {
         fprintf(
-            out, "  - %s %s on %s%s%s\n", server->runs ? "take over the running" : "start",
+            out, "  - %s %s on %s%s%s\n", server->n_running > 0 ? "take over the running" : "start",
             wizard->unit, server->name, wizard->floating[0] != '\0' ? ", with the address " : "",
             wizard->floating);
     }
@@ -183,18 +156,30 @@ static void print_plan(const struct wizard *wizard)
     fputc('\n', out);
 }
 
+/* A mere proxy is not taken over: only its address is. */
+static bool is_service_in_use(const struct wizard *wizard, const struct new_server *server)
+{
+    bool is_proxy = wizard->shape == NEW_PROXY && !wizard->has_mail_policy;
+
+    return server->runs && !is_proxy;
+}
+
 /* Asks for confirmation. Taking over a running service needs --take-over; --yes is not enough. */
 static bool confirm_plan(struct wizard *wizard)
 {
-    char question[2 * NEW_WORD_SIZE];
+    char question[sizeof wizard->unit + NEW_WORD_SIZE];
+    const struct new_server *used = wizard->owner;
 
-    if (wizard->owner != NULL && !wizard->args->take_over) {
+    for (int i = 0; used == NULL && i < wizard->n_servers; i++) {
+        if (is_service_in_use(wizard, &wizard->server[i])) {
+            used = &wizard->server[i];
+        }
+    }
+    if (used != NULL && !wizard->args->take_over) {
         snprintf(
             question, sizeof question, "%s is in use on %s. May Baton take it over?",
-            wizard->owner->runs && wizard->shape != NEW_PROXY
-                ? wizard->unit
-                : get_exclusive_resource(wizard, wizard->owner),
-            wizard->owner->name);
+            is_service_in_use(wizard, used) ? wizard->unit : get_exclusive_resource(wizard, used),
+            used->name);
         if (!new_prompt_yes_no(wizard, question, "--take-over")) {
             return false;
         }
@@ -308,7 +293,10 @@ static bool apply_plan(struct wizard *wizard)
         if (must_stop_service(wizard, server)) {
             ok = new_control_service(wizard, server, "stop");
             server->stopped = true;
-        } else if (must_start_service(wizard, server)) {
+        }
+    }
+    for (server = wizard->server; ok && server < end; server++) {
+        if (must_start_service(wizard, server)) {
             ok = new_control_service(wizard, server, "start");
         }
     }
@@ -491,6 +479,7 @@ static int run_wizard(struct wizard *wizard)
     }
     new_build_paths(wizard);
     print_plan(wizard);
+    new_print_unnoticed(wizard);
     new_print_dependence(wizard);
     if (wizard->args->dry_run) {
         return new_end_dry_run(wizard);

@@ -5,6 +5,8 @@
  *   new_prompt.c     gets an answer from an option or the terminal
  *   new_login.c      the questions about the servers, and the first login
  *   new_questions.c  the other questions, and the validation of the answers
+ *   new_units.c      the units of the service, their companions, and the mail policy
+ *   new_probes.c     the ports and the page to probe, and what the probes will not notice
  *   new_address.c    finds the network and interface of the floating address
  *   new_disk.c       checks the disk that moves with the service
  *   new_fence.c      checks whether self-fencing is possible, and prints advice on fences
@@ -36,12 +38,30 @@
 #define NEW_UNTOUCHED   "Nothing was changed."
 #define NEW_OWN_ACCOUNT "baton-login" /* keys.sh creates and deletes it. */
 #define NEW_WORD_SIZE   256
+#define NEW_UNITS_MAX   8
+#define NEW_MAIL_POLICY "postfix-floating-ip.lua"
 #define NEW_OUTPUT_SIZE 65536
 
 enum new_shape {
     NEW_SHARE = 0, /* The service moves between servers; its data are on a file share. */
     NEW_DISK,      /* A service moves together with its disk. */
     NEW_PROXY,     /* Only the floating IP moves; the service runs on all servers. */
+};
+
+struct new_unit_state {
+    bool runs, is_complete; /* Some of its parts run; all of them do. */
+    bool enabled;
+    char boot_units[2 * NEW_WORD_SIZE];
+};
+
+/* A systemd unit or a Windows service. */
+struct new_unit {
+    char name[NEW_WORD_SIZE];
+    struct new_unit_state on[SITE_NODES_MAX]; /* in the order of the wizard's servers */
+    int port;                                 /* 0: only the unit's state is probed */
+    const char *greeting;                     /* how the port's first line begins, or NULL */
+    char page[NEW_WORD_SIZE];                 /* the path or URL to probe; empty if none */
+    bool is_port_chosen, speaks_http, page_redirects;
 };
 
 struct new_server {
@@ -52,6 +72,8 @@ struct new_server {
     char *password;                  /* The sudo password; NULL if none is needed. */
     json_t *facts; /* Properties found by inspecting the server: name -> list of strings. */
     char boot_units[4 * NEW_WORD_SIZE]; /* the units whose start at boot is changed */
+    int n_running;                      /* how many of the named units run */
+    bool runs_all;                      /* no unit needs a start */
     char interface[NEW_WORD_SIZE];      /* the one for the floating address */
     bool joins_nlb;                     /* it is not in the NLB cluster yet */
     bool runs, enabled, has_address, has_disk, stopped;
@@ -78,9 +100,14 @@ struct wizard {
     int n_servers;
     struct new_server server[SITE_NODES_MAX];
     struct new_server *owner; /* Server that stays active; NULL if the service runs nowhere. */
-    char user[NEW_WORD_SIZE], unit[NEW_WORD_SIZE], group[64], share[NEW_WORD_SIZE];
+    char user[NEW_WORD_SIZE], group[64], share[NEW_WORD_SIZE];
     char floating[INET6_ADDRSTRLEN], interface[NEW_WORD_SIZE]; /* Floating IP; empty if none. */
-    int prefix, port; /* With port 0, the unit's state is probed instead of a TCP port. */
+    int prefix;
+    struct new_unit units[NEW_UNITS_MAX]; /* The `n_named` named units, then their companions. */
+    int n_units, n_named;
+    struct new_unit *asked;                   /* The unit that the current question is about. */
+    char unit[NEW_UNITS_MAX * NEW_WORD_SIZE]; /* The names of all units, separated by commas. */
+    bool has_mail_policy;                     /* With a hot standby, the shape is NEW_PROXY. */
     enum new_shape shape;
     char device[NEW_WORD_SIZE], directory[NEW_WORD_SIZE];
     bool share_mounted;
@@ -105,9 +132,6 @@ extern volatile sig_atomic_t new_interrupted;
 
 /* Stores an error in `wizard->error` and evaluates to false. All wizard functions fail this way. */
 #define new_fail(wizard, code, ...) (baton_fail(&(wizard)->error, code, __VA_ARGS__), false)
-
-/* Returns whether the TCP port accepts a connection; sets errno if not. */
-bool new_can_connect(const char *address, int port, int timeout_s);
 
 /* Prints the preflight checks that did not pass, and returns how many of them prevent the setup. */
 int new_report_checks(struct wizard *wizard, const json_t *checks);
@@ -154,6 +178,39 @@ bool new_can_prompt(const struct wizard *wizard);
 bool new_prompt_yes_no(struct wizard *wizard, const char *question, const char *flag);
 /* Prompts for a password without echo. Returns it malloc'd, or NULL at EOF. */
 char *new_prompt_password(struct wizard *wizard, const char *question);
+
+/* ---- new_units.c ---- */
+
+/* Inspects a list of units on all servers, and makes them the named units of the service. */
+bool new_set_units(struct wizard *wizard, const char *answer);
+/* Proposes the running units that the named ones are seen to work with. */
+bool new_prompt_companions(struct wizard *wizard);
+bool new_prompt_mail_policy(struct wizard *wizard);
+/* Sets each server's `runs`, `runs_all`, `n_running`, `enabled` and `boot_units` for the whole
+ * service. The shape must be final. */
+void new_sum_up_units(struct wizard *wizard);
+/* Returns a unit in start order, from 0: the companions come first. */
+const struct new_unit *new_get_ordered_unit(const struct wizard *wizard, int rank);
+/* Returns the name of the configured group that manages the unit on the server, or NULL. */
+const char *new_find_unit_group(
+    const struct wizard *wizard, const struct new_server *server, const char *unit);
+/* Returns a new object whose keys are the values that any server reported as "KIND UNIT VALUE". */
+json_t *new_list_unit_facts(const struct wizard *wizard, const char *unit, const char *kind);
+bool new_has_unit_fact(
+    const struct wizard *wizard, const char *unit, const char *kind, const char *value);
+/* Returns the mail policy's default port for the unit, or 0 if that policy lacks the unit. */
+int new_get_mail_port(const char *unit);
+bool new_is_in_mail_policy(const struct wizard *wizard, const struct new_unit *unit);
+
+/* ---- new_probes.c ---- */
+
+/* Returns whether the TCP port accepts a connection; sets errno if not. */
+bool new_can_connect(const char *address, int port, int timeout_s);
+/* Asks for each unit's port, and for a page if one of them speaks HTTP. */
+bool new_prompt_probes(struct wizard *wizard);
+/* Fails if the controller can't reach the port of a unit that runs on the server. */
+bool new_check_ports(struct wizard *wizard, const struct new_server *server);
+void new_print_unnoticed(const struct wizard *wizard);
 
 /* ---- new_address.c ---- */
 

@@ -137,10 +137,11 @@ bool new_set_address(struct wizard *wizard, const char *answer)
         wizard->server[i].has_address = false;
     }
     if (strcmp(answer, NEW_NONE) == 0) {
-        return wizard->shape != NEW_PROXY ||
-               new_fail(
-                   wizard, BATON_INVALID,
-                   "a proxy needs a floating address, because only the address moves");
+        bool is_needed = wizard->shape == NEW_PROXY || wizard->has_mail_policy;
+
+        return !is_needed || new_fail(
+                                 wizard, BATON_INVALID, "%s needs a floating address",
+                                 wizard->has_mail_policy ? "the mail policy" : "a proxy");
     }
     if (!parse_network(answer, &floating) || floating.interface[0] != '\0') {
         return new_fail(wizard, BATON_INVALID, "%s is not an IP address, like 10.9.0.100", answer);

@@ -112,11 +112,24 @@ static void print_disk(const struct wizard *wizard, FILE *out)
 
 static void print_service(const struct wizard *wizard, FILE *out, const char *before)
 {
-    new_print_escaped(out, before, wizard->unit, "\"");
-    if (wizard->port != 0) {
-        fprintf(out, " port=\"%d\"", wizard->port);
+    for (int i = 0; i < wizard->n_units; i++) {
+        const struct new_unit *unit = new_get_ordered_unit(wizard, i);
+
+        if (new_is_in_mail_policy(wizard, unit)) {
+            continue;
+        }
+        new_print_escaped(out, before, unit->name, "\"");
+        if (unit->port != 0) {
+            fprintf(out, " port=\"%d\"", unit->port);
+        }
+        if (unit->greeting != NULL) {
+            new_print_escaped(out, " expect=\"", unit->greeting, "\"");
+        }
+        if (unit->page[0] != '\0') {
+            new_print_escaped(out, " page=\"", unit->page, "\"");
+        }
+        fprintf(out, "/>\n");
     }
-    fprintf(out, "/>\n");
 }
 
 static void print_resources(const struct wizard *wizard, FILE *out)
@@ -228,17 +241,36 @@ static void print_receiver(const struct wizard *wizard, FILE *out)
     }
 }
 
+static void print_mail_settings(const struct wizard *wizard, FILE *out)
+{
+    fprintf(
+        out, "<set name=\"standby\" value=\"%s\"/>", wizard->shape == NEW_PROXY ? "hot" : "cold");
+    for (int i = 0; i < wizard->n_units; i++) {
+        int usual = new_get_mail_port(wizard->units[i].name), port = wizard->units[i].port;
+
+        if (usual != 0 && port != usual) {
+            fprintf(
+                out, "<set name=\"%s_port\" value=\"%d\"/>", usual == 25 ? "smtp" : "imap", port);
+        }
+    }
+}
+
 static void print_settings(const struct wizard *wizard, FILE *out)
 {
     bool is_unmounted = wizard->share[0] != '\0' && !wizard->share_mounted;
     bool needs_sudo = new_needs_sudo(wizard);
 
-    if (is_unmounted || needs_sudo) {
-        fprintf(
-            out, "    <policy>%s%s</policy>\n",
-            is_unmounted ? "<set name=\"share_mounted\" value=\"false\"/>" : "",
-            needs_sudo ? "<set name=\"sudo\" value=\"true\"/>" : "");
+    if (wizard->has_mail_policy) {
+        fputs("    <policy file=\"" NEW_MAIL_POLICY "\">", out);
+        print_mail_settings(wizard, out);
+    } else if (is_unmounted || needs_sudo) {
+        fputs("    <policy>", out);
+    } else {
+        return;
     }
+    fprintf(
+        out, "%s%s</policy>\n", is_unmounted ? "<set name=\"share_mounted\" value=\"false\"/>" : "",
+        needs_sudo ? "<set name=\"sudo\" value=\"true\"/>" : "");
 }
 
 static void print_transport(const struct wizard *wizard, const struct new_server *server, FILE *out)

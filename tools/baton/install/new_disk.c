@@ -98,7 +98,7 @@ bool new_set_mount_point(struct wizard *wizard, const char *answer)
                 "%s is mounted on %s on %s. Give that directory, or unmount the device",
                 wizard->device, target, server->name);
         }
-        if (server->runs && new_disk_property(wizard, "target") == NULL) {
+        if (server->n_running > 0 && new_disk_property(wizard, "target") == NULL) {
             return new_fail(
                 wizard, BATON_REFUSED,
                 "%s runs on %s, but %s is not mounted. Stop it, and move its data to that disk",

@@ -57,90 +57,11 @@ static bool prompt_shape(struct wizard *wizard)
 
 /* ---- Questions about the service ---- */
 
-/* Returns whether the group's configuration names the systemd unit or Windows service. */
-static bool group_manages_service(const struct config_group *group, const char *unit)
-{
-    for (int i = 0; i < group->n_resources; i++) {
-        const char *name = site_element_attribute(&group->resource[i], "name");
-
-        if (name != NULL && strcmp(name, unit) == 0) {
-            return true;
-        }
-    }
-    for (int i = 0; i < group->n_params; i++) {
-        if (strcmp(group->param[i].value, unit) == 0) {
-            return true;
-        }
-    }
-    return strcmp(unit, "MailService") == 0 && group->policy_file != NULL &&
-           strstr(group->policy_file, "smartermail") != NULL;
-}
-
-/* Fails if another group manages the service on this server, since it could then run twice. */
-static bool check_unmanaged(struct wizard *wizard, const struct new_server *server)
-{
-    for (int i = 0; wizard->existing != NULL && i < wizard->existing->n_groups; i++) {
-        const struct config_group *group = &wizard->existing->group[i];
-
-        for (int j = 0; j < group->n_nodes; j++) {
-            if (group_manages_service(group, wizard->unit) &&
-                new_server_has_ip(server, group->node[j].address)) {
-                return new_fail(
-                    wizard, BATON_REFUSED, "the group %s already manages %s on %s; see %s",
-                    group->name, wizard->unit, server->name, wizard->file);
-            }
-        }
-    }
-    return true;
-}
-
-static bool set_service(struct wizard *wizard, const char *answer)
-{
-    int i;
-
-    if (!new_is_valid_name(
-            answer, wizard->on_windows ? NEW_ALNUM ".-_$#() " : NEW_ALNUM ".-_@:\\",
-            sizeof wizard->unit)) {
-        return new_fail(
-            wizard, BATON_INVALID, "%s is not the name of a %s", answer,
-            wizard->on_windows ? "Windows service" : "systemd unit");
-    }
-    for (i = 0; i < wizard->n_servers; i++) {
-        struct new_server *server = &wizard->server[i];
-
-        if (!new_inspect_unit(wizard, server, i == 0 ? answer : wizard->unit)) {
-            return false;
-        }
-        if (new_has_property(server, "hollow", "yes")) {
-            return new_fail(
-                wizard, BATON_REFUSED,
-                "%s only starts other units, and stays active when they die. Name one of those; "
-                "on %s: systemctl list-units --all '%.*s@*'",
-                answer, server->name, (int)strcspn(answer, "."), answer);
-        }
-        /* Use the real name: an alias like redis.service vanishes when the unit is disabled. */
-        if (i == 0) {
-            text_copy(wizard->unit, sizeof wizard->unit, new_get_property(server, "Id", 0));
-        }
-        if (!check_unmanaged(wizard, server)) {
-            return false;
-        }
-    }
-    return true;
-}
-
 /* Returns true for the address or service of another group. */
 static bool is_taken(const struct wizard *wizard, const char *kind, const char *fact)
 {
-    for (int i = 0;
-         wizard->existing != NULL && strcmp(kind, "unit") == 0 && i < wizard->existing->n_groups;
-         i++) {
-        const struct config_group *group = &wizard->existing->group[i];
-
-        if (group_manages_service(group, fact) &&
-            config_find_node(group, wizard->server->name) != NULL) {
-            return true;
-        }
+    if (strcmp(kind, "unit") == 0) {
+        return new_find_unit_group(wizard, wizard->server, fact) != NULL;
     }
     return new_find_address_group(wizard, fact) != NULL;
 }
@@ -178,33 +99,13 @@ static const char *print_suggestions(
     return first;
 }
 
-static bool set_probe_port(struct wizard *wizard, const char *answer)
-{
-    char *end;
-    long port = strtol(answer, &end, 10);
-
-    wizard->port = (int)port;
-    return strcmp(answer, NEW_NONE) == 0 || (*end == '\0' && port >= 1 && port <= 65535) ||
-           new_fail(
-               wizard, BATON_INVALID, "%s is not a port: give 1 to 65535, or " NEW_NONE, answer);
-}
-
-/* Returns the service's TCP port from the server property `kind`, or NULL if no server has one. */
-static const char *find_service_port(const struct wizard *wizard, const char *kind)
-{
-    const char *port = NULL;
-
-    for (int i = 0; port == NULL && i < wizard->n_servers; i++) {
-        port = new_find_property(&wizard->server[i], kind, wizard->unit, ' ');
-    }
-    return port;
-}
-
 static bool prompt_service(struct wizard *wizard)
 {
-    struct question unit = {"Which service?", "--unit", wizard->args->unit, .set = set_service};
+    struct question unit = {"Which service?", "--unit", .set = new_set_units};
 
-    if (unit.given == NULL) {
+    if (wizard->args->units[0] != '\0') {
+        unit.given = wizard->args->units;
+    } else {
         unit.suggestion = print_suggestions(wizard, "unit", 1, "Services found");
         unit.fallback = new_get_property(wizard->server, "smartermail", 0);
     }
@@ -214,19 +115,7 @@ static bool prompt_service(struct wizard *wizard)
     if (new_is_smartermail(wizard)) {
         new_report_smartermail(wizard);
     }
-    return true;
-}
-
-static bool prompt_probe_port(struct wizard *wizard)
-{
-    struct question port = {
-        "Which TCP port shall Baton probe?", "--port", wizard->args->port, .set = set_probe_port};
-
-    port.suggestion = find_service_port(wizard, "listens");
-    port.suggestion =
-        port.suggestion != NULL ? port.suggestion : find_service_port(wizard, "usual");
-    port.suggestion = port.fallback = port.suggestion != NULL ? port.suggestion : NEW_NONE;
-    return new_get_answer(wizard, &port);
+    return new_prompt_companions(wizard);
 }
 
 /* ---- Storage, address, fence and group name ---- */
@@ -415,16 +304,22 @@ static bool prompt_address(struct wizard *wizard)
  * the port is not needed for SmarterMail with Network Load Balancing. */
 static bool prompt_resources(struct wizard *wizard)
 {
+    bool has_share = wizard->shape == NEW_SHARE; /* A hot standby changes the shape. */
+
+    if (!new_prompt_mail_policy(wizard)) {
+        return false;
+    }
+    new_sum_up_units(wizard);
     if (wizard->on_windows) {
         return prompt_address(wizard) && new_prompt_nlb(wizard) &&
-               (new_uses_nlb_policy(wizard) || prompt_probe_port(wizard)) &&
+               (new_uses_nlb_policy(wizard) || new_prompt_probes(wizard)) &&
                prompt_windows_share(wizard);
     }
     if (wizard->args->nlb != NULL) {
         return new_fail(wizard, BATON_INVALID, "--nlb is only for Windows servers");
     }
-    return prompt_probe_port(wizard) && prompt_address(wizard) &&
-           (wizard->shape != NEW_SHARE || prompt_share_path(wizard)) &&
+    return new_prompt_probes(wizard) && prompt_address(wizard) &&
+           (!has_share || prompt_share_path(wizard)) &&
            (wizard->shape != NEW_DISK || prompt_disk(wizard));
 }
 
@@ -492,7 +387,7 @@ bool new_prompt_all(struct wizard *wizard)
         !prompt_resources(wizard)) {
         return false;
     }
-    if (!new_is_smartermail(wizard)) {
+    if (!new_is_smartermail(wizard) && !wizard->has_mail_policy) {
         snprintf(
             name, sizeof name, "%.*s", (int)strspn(wizard->unit, NEW_ALNUM "-_"), wizard->unit);
     }

@@ -107,6 +107,18 @@ bool new_control_units(
 bool new_control_service(struct wizard *wizard, struct new_server *server, const char *verb)
 {
     bool at_boot = strcmp(verb, "enable") == 0 || strcmp(verb, "disable") == 0;
+    bool ok = true;
 
-    return new_control_units(wizard, server, verb, at_boot ? server->boot_units : wizard->unit);
+    for (int i = 0; ok && i < wizard->n_units; i++) {
+        int rank = strcmp(verb, "stop") == 0 ? wizard->n_units - 1 - i : i;
+        const struct new_unit *unit = new_get_ordered_unit(wizard, rank);
+        const struct new_unit_state *state = &unit->on[server - wizard->server];
+
+        if (!at_boot) {
+            ok = new_control_units(wizard, server, verb, unit->name);
+        } else if (state->enabled == server->enabled) {
+            ok = new_control_units(wizard, server, verb, state->boot_units);
+        }
+    }
+    return ok;
 }

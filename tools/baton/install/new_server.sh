@@ -6,14 +6,176 @@
 export LC_ALL=C
 set +f
 
-# Prints "unit UNIT" for each listening unit, and "listens UNIT PORT" if other machines can reach the port.
-list_listening_units() {
-    ss -Hltnp | while read -r _ _ _ endpoint _ users; do
+MAIL_PORTS='25 465 587 110 995 143 993'
+
+# True for the machine's own services, which Baton and the share depend on.
+is_infrastructure() {
+    case $1 in
+    ssh* | systemd-* | dbus* | user@* | rpc* | nfs* | baton*) return 0 ;;
+    *) return 1 ;;
+    esac
+}
+
+# Prints "KIND UNIT PORT" for each listener, lowest port first. KIND is listens (TCP), loopback (TCP that other machines
+# can't reach), udp, or unix with a path instead of the port.
+list_listeners() {
+    ss -Hlnp --tcp --udp --unix | while read -r protocol _ _ _ endpoint users; do
+        case $protocol:$endpoint in
+        tcp:127.* | 'tcp:[::1]'* | 'tcp:[::ffff:127.'*) kind=loopback ;;
+        udp:127.* | 'udp:[::1]'*) continue ;;
+        tcp:*) kind=listens ;;
+        udp:*) kind=udp ;;
+        u_str:/*) kind=unix ;;
+        *) continue ;;
+        esac
         pid=${users#*pid=}
-        unit=$(grep -so '[^/]*\.service' "/proc/${pid%%,*}/cgroup" | tail -n 1)
-        case $unit in '' | ssh* | systemd-* | rpc* | nfs* | exim* | baton*) continue ;; esac
-        echo "unit $unit"
-        case $endpoint in 127.* | '[::1]'*) ;; *) echo "listens $unit ${endpoint##*:}" ;; esac
+        pid=${pid%%,*}
+        if [ "$pid" != "${last_pid:-}" ]; then
+            unit=$(grep -so '[^/]*\.service' "/proc/$pid/cgroup" | tail -n 1)
+            last_pid=$pid
+        fi
+        if [ -n "$unit" ]; then
+            printf '%s\n' "$kind $unit ${endpoint##*:}"
+        fi
+    done | sort -k 3n | uniq
+}
+
+# True for a unit that only pulls in other units, as Debian's postgresql.service does.
+is_hollow() { systemctl show -p ExecStart -- "$1" | grep -q 'path=[/usr]*/bin/true '; }
+
+# Prints the hollow unit whose only instance is the unit $1, or else that unit.
+find_whole_unit() {
+    whole=${1%@*}.service
+    case $1 in
+    *@*) instances=$(systemctl show --value -p Wants -- "$whole") ;;
+    *) instances='' ;;
+    esac
+    if [ "$instances" = "$1" ] && is_hollow "$whole"; then
+        printf '%s\n' "$whole"
+    else
+        printf '%s\n' "$1"
+    fi
+}
+
+# Prints a unit's configuration without comments. That is the directory in /etc that is named like the unit or its
+# instance, and the files in /etc on its command line.
+read_configuration() {
+    directory=/etc/${1%%[-@.]*}
+    case $1 in
+    *@*) directory=$directory/$(systemd-escape --unescape --instance -- "$1") ;;
+    esac
+    files=$(systemctl show -p ExecStart -- "$1" | grep -o '/etc/[^ ;]*' | grep -v '^/etc/init\.d/')
+    timeout 10 grep -RIhsv --devices=skip --exclude-dir='*-available' --exclude='*.dpkg-*' '^[[:space:]]*[#;]' \
+        $files "$directory"
+}
+
+# Prints the TCP ports of a stopped unit: those in its configuration, or else the one that is registered for its user.
+find_configured_ports() {
+    directive='(^|[{;])[[:space:]]*(port|listen|bind)[[:space:]=]+([^[:space:]]*:)?[1-9][0-9]*([[:space:];]|$)'
+    ports=$(read_configuration "$1" | grep -Eio "$directive" | grep -Ev '127\.|localhost|\[::1]' |
+        sed 's/[^0-9]$//; s/.*[^0-9]//')
+    if [ -z "$ports" ]; then
+        ports=$(getent services "$(systemctl show --value -p User -- "$1")/tcp" | awk '{ print $2 + 0 }')
+    fi
+    printf '%s\n' "$ports" | grep .
+}
+
+# Prints the installed units that have a port in their configuration; first those that the administrator has changed.
+list_configured_units() {
+    for path in /etc/systemd/system/*[!@].service.d /lib/systemd/system/*[!@].service; do
+        unit=${path##*/}
+        unit=${unit%.d}
+        if [ -h "$path" ] || [ ! -d "/etc/${unit%%[-@.]*}" ] || is_infrastructure "$unit"; then
+            continue
+        fi
+        if find_configured_ports "$unit" >/dev/null; then
+            printf '%s\n' "$unit"
+        fi
+    done
+}
+
+# Prints the units that may be the service, the most likely first.
+list_candidate_units() {
+    listeners=$(list_listeners)
+    {
+        printf '%s\n' "$listeners" | awk '$1 == "listens" { print $2 }'
+        list_configured_units
+        printf '%s\n' "$listeners" | awk '$1 == "udp" || $1 == "loopback" { print $2 }'
+        find /etc/systemd/system -maxdepth 1 -type f -name '*[!@].service' -printf '%f\n'
+    } | uniq | while read -r unit; do
+        is_infrastructure "$unit" || find_whole_unit "$unit"
+    done
+}
+
+# Prints the local ports and Unix sockets that a unit's configuration names.
+list_used_endpoints() {
+    read_configuration "$1" | grep -Eo '(127\.0\.0\.1|localhost|\[::1]):[0-9]+|/run/[[:alnum:]/._-]+' | sort -u |
+        while read -r endpoint; do
+            case $endpoint in
+            /*) readlink -f "$endpoint" ;;
+            *) echo "${endpoint##*:}" ;;
+            esac
+        done
+}
+
+# Prints the services in the package of a unit.
+list_package_units() {
+    file=$(systemctl show --value -p FragmentPath -- "$1")
+    {
+        grep -lxF -- "$file" /var/lib/dpkg/info/*.list | xargs -r cat
+        rpm -qlf "$file"
+    } 2>/dev/null | grep -o '[^/]*\.service$'
+}
+
+# Prints "companion UNIT REASON" for the listening units that work with the unit $1. Follows print_ports.
+print_companions() {
+    endpoints=$(list_used_endpoints "$1" | tr '\n' ' ')
+    siblings=$(list_package_units "$1" | tr '\n' ' ')
+    printf '%s\n' "$listeners" | while read -r kind unit port; do
+        if [ -z "$unit" ] || is_in "$unit" "$seen" || is_infrastructure "$unit"; then
+            continue
+        elif is_in "$port" "$endpoints"; then
+            reason="listens on $port, which the configuration of $1 names"
+        elif $serves_mail && [ "$kind" = listens ] && is_in "$port" "$MAIL_PORTS"; then
+            reason="serves mail too, on port $port"
+        elif is_in "$unit" "$siblings"; then
+            reason="runs too, and is in the package of $1"
+        else
+            continue
+        fi
+        printf '%s\n' "companion $(find_whole_unit "$unit") $reason"
+    done
+}
+
+# Prints the lines of $listeners for the members of the unit $1, under its name. Sets $serves_mail.
+print_ports() {
+    serves_mail=false
+    while read -r kind unit port; do
+        if [ "$kind" = unix ] || ! is_in "$unit" "$seen"; then
+            continue
+        fi
+        printf '%s\n' "$kind $1 $port"
+        if is_in "$port" "$MAIL_PORTS"; then
+            serves_mail=true
+        fi
+    done <<END
+$listeners
+END
+}
+
+# print_service_facts "UNIT, …": reports the members, ports and companions of each unit.
+print_service_facts() {
+    listeners=$(list_listeners)
+    for service in $(printf '%s\n' "$1" | tr , ' '); do
+        read_service "$service"
+        for member in $seen; do
+            printf '%s\n' "includes $service $member"
+        done
+        for port in $(find_configured_ports "$service"); do
+            printf '%s\n' "configured $service $port"
+        done
+        print_ports "$service"
+        print_companions "$service"
     done
 }
 
@@ -30,22 +192,12 @@ list_candidate_disks() {
     done
 }
 
-# Reports the host name, mounts, disks, addresses and units to suggest: listening, then well-known, then local units.
+# Reports the host name, mounts, disks, addresses and units to suggest.
 print_server_facts() {
     command -v systemctl >/dev/null || { echo 'the server has no systemd' >&2; exit 1; }
     echo "name $(uname -n | cut -d. -f1)"
     systemd-detect-virt --quiet --container || systemd-detect-virt --vm | sed '/^none$/d; s/^/hypervisor /'
-    list_listening_units
-    for known in redis-server:6379 mariadb:3306 mysql:3306 nginx:80 apache2:80 haproxy:80 slapd:389; do
-        unit=${known%:*}.service
-        [ "$(systemctl show --value -p LoadState "$unit")" = loaded ] &&
-            echo "unit $unit" && echo "usual $unit ${known#*:}"
-    done
-    pg_lsclusters -h 2>/dev/null | while read -r version cluster port _; do
-        echo "unit postgresql@$version-$cluster.service"
-        echo "usual postgresql@$version-$cluster.service $port"
-    done
-    find /etc/systemd/system -maxdepth 1 -type f -name '*[!@].service' -printf 'unit %f\n'
+    list_candidate_units | sed 's/^/unit /'
     findmnt -rn -o TARGET -t nfs,nfs4,cifs,smb3,ceph,fuse.glusterfs,gfs2,ocfs2 | sed 's/^/mount /'
     list_candidate_disks 2>/dev/null
     ip -o address show scope global | while read -r _ link _ address rest; do
@@ -54,12 +206,38 @@ print_server_facts() {
     done
 }
 
-# Reports a unit's state, and "hollow yes" if it only pulls in other units, as Debian's postgresql.service does.
+# Reports the state of a hollow unit by its instances, or "hollow yes" if it has none.
+print_hollow_state() {
+    hollow=yes activity=inactive
+    for member in $(systemctl show --value -p Wants -p Requires -- "$1"); do
+        if is_in "$member" "$seen"; then
+            hollow=no
+        fi
+        if is_in "$member" "$present"; then
+            activity=active
+        fi
+    done
+    printf '%s\n' "hollow $hollow" "ActiveState $activity"
+}
+
+# Reports a unit's state. Its relatives are its members, and the units that it is part of.
 print_unit_state() {
-    systemctl show -p Id,LoadState,ActiveState,UnitFileState -- "$1" | sed 's/=/ /'
-    (find_enabled_units "$1" && echo "boots$enabled") 2>/dev/null
-    systemctl show -p ExecStart -- "$1" | grep -q 'path=[/usr]*/bin/true ' &&
-        echo 'hollow yes' || echo 'hollow no'
+    systemctl show -p Id,LoadState,UnitFileState -- "$1" | sed 's/=/ /'
+    find_enabled_units "$1"
+    printf '%s\n' "boots$enabled"
+    parents=$(systemctl show --value -p PartOf -- "$1")
+    printf 'relative %s\n' $seen $parents
+    if [ "$state" = running ]; then
+        echo 'complete yes'
+    else
+        echo 'complete no'
+    fi
+    if is_hollow "$1"; then
+        print_hollow_state "$1"
+    else
+        echo 'hollow no'
+        systemctl show -p ActiveState -- "$1" | sed 's/=/ /'
+    fi
 }
 
 # print_address_use ADDRESS INTERFACE: reports whether another machine has the address, by ARP or else ping.

@@ -103,7 +103,7 @@ static void print_disabled_probes(const struct wizard *wizard, FILE *out)
     char fact[NEW_WORD_SIZE + 8];
 
     for (size_t i = 0; wizard->owner != NULL && i < sizeof ports / sizeof ports[0]; i++) {
-        snprintf(fact, sizeof fact, "%s %s", wizard->unit, ports[i][1]);
+        snprintf(fact, sizeof fact, "%s %s", wizard->units->name, ports[i][1]);
         if (new_has_property(wizard->owner, "listens", fact)) {
             continue;
         }

@@ -1,0 +1,431 @@
+/* Chooses what Baton probes of each unit: a port, its greeting, and a web page. Also says what
+ * these probes will not notice. */
+#include "new.h"
+
+#include "base/names.h"
+#include "base/text.h"
+
+#include <curl/curl.h>
+#include <errno.h>
+#include <netdb.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#define CONNECT_S 5
+#define LISTEN_S  2 /* time for a greeting, or for a response */
+#define PAGE_S    10L
+
+/* The ports whose protocol lua/loader/probe_list.lua speaks, the most telling first. */
+static const int spoken_ports[] = {25,   143,  587,  110,  80, 443, 8080,
+                                   8443, 3306, 5432, 6379, 21, 22};
+#define N_SPOKEN ((int)(sizeof spoken_ports / sizeof spoken_ports[0]))
+
+/* Returns the port's index in `spoken_ports`, or N_SPOKEN. */
+static int rank_port(int port)
+{
+    int rank = 0;
+
+    while (rank < N_SPOKEN && spoken_ports[rank] != port) {
+        rank++;
+    }
+    return rank;
+}
+
+static bool is_https_port(int port)
+{
+    return port == 443 || port == 8443;
+}
+
+/* Returns 0 unless the text is a port number. */
+static int parse_port(const char *text)
+{
+    char *end;
+    long port = strtol(text, &end, 10);
+
+    return *end == '\0' && port >= 1 && port <= 65535 ? (int)port : 0;
+}
+
+/* Returns a socket whose reads and writes have the timeout too, or -1 with errno set. */
+static int connect_to(const char *address, int port, int timeout_s)
+{
+    struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST}, *found;
+    struct timeval timeout = {timeout_s, 0};
+    char service[16];
+    int fd, cause;
+    bool ok;
+
+    snprintf(service, sizeof service, "%d", port);
+    if (getaddrinfo(address, service, &hints, &found) != 0) {
+        errno = EINVAL;
+        return -1;
+    }
+    fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    ok = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout) == 0 &&
+         setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout) == 0 &&
+         connect(fd, found->ai_addr, found->ai_addrlen) == 0;
+    cause = errno == EINPROGRESS ? ETIMEDOUT : errno;
+    if (fd >= 0 && !ok) {
+        close(fd);
+    }
+    freeaddrinfo(found);
+    errno = cause;
+    return ok ? fd : -1;
+}
+
+bool new_can_connect(const char *address, int port, int timeout_s)
+{
+    int fd = connect_to(address, port, timeout_s);
+
+    if (fd >= 0) {
+        close(fd);
+    }
+    return fd >= 0;
+}
+
+/* Returns the address of the first server that runs the unit, or NULL. */
+static const char *find_instance(const struct wizard *wizard, const struct new_unit *unit)
+{
+    for (int i = 0; i < wizard->n_servers; i++) {
+        if (unit->on[i].runs) {
+            return wizard->server[i].address;
+        }
+    }
+    return NULL;
+}
+
+/* ---- The port ---- */
+
+/* Returns the best port that the controller can reach, else the best of the others, else 0. */
+static int propose_port(const struct wizard *wizard, const struct new_unit *unit)
+{
+    const char *address = find_instance(wizard, unit), *text;
+    json_t *ports =
+        new_list_unit_facts(wizard, unit->name, address != NULL ? "listens" : "configured");
+    int best = 0, best_rank = 0;
+    json_t *value;
+
+    json_object_foreach(ports, text, value)
+    {
+        int port = parse_port(text), rank = rank_port(port);
+
+        if (best != 0 && rank >= best_rank) {
+            continue;
+        }
+        if (address != NULL && json_object_size(ports) > 1 &&
+            !new_can_connect(address, port, LISTEN_S)) {
+            rank += N_SPOKEN + 1;
+        }
+        if (best == 0 || rank < best_rank) {
+            best = port;
+            best_rank = rank;
+        }
+    }
+    json_decref(ports);
+    return best;
+}
+
+static bool set_port(struct wizard *wizard, const char *answer)
+{
+    struct new_unit *unit = wizard->asked;
+
+    unit->port = parse_port(answer);
+    unit->is_port_chosen = true;
+    return unit->port != 0 || strcmp(answer, NEW_NONE) == 0 ||
+           new_fail(
+               wizard, BATON_INVALID, "%s is not a port: give 1 to 65535, or " NEW_NONE, answer);
+}
+
+/* Gives a value of --port to the unit that listens on it, or else to the first that has none. */
+static bool assign_port(struct wizard *wizard, const char *port)
+{
+    wizard->asked = NULL;
+    for (struct new_unit *unit = wizard->units; unit < wizard->units + wizard->n_units; unit++) {
+        bool is_better =
+            wizard->asked == NULL || new_has_unit_fact(wizard, unit->name, "listens", port);
+
+        if (is_better && !unit->is_port_chosen) {
+            wizard->asked = unit;
+        }
+    }
+    if (wizard->asked == NULL) {
+        return new_fail(
+            wizard, BATON_INVALID, "--port %s is one too many: give one for each unit", port);
+    }
+    return set_port(wizard, port);
+}
+
+static bool prompt_port(struct wizard *wizard, struct new_unit *unit)
+{
+    char text[2 * NEW_WORD_SIZE] = "Which TCP port shall Baton probe?", proposal[16] = NEW_NONE;
+    struct question question = {text, "--port", NULL, proposal, proposal, set_port};
+    int port;
+
+    if (new_is_in_mail_policy(wizard, unit) && unit->port == 0) {
+        unit->port = new_get_mail_port(unit->name);
+        return true;
+    }
+    if (unit->is_port_chosen || strcmp(wizard->args->ports, NEW_NONE) == 0) {
+        return true;
+    }
+    port = propose_port(wizard, unit);
+    if (port != 0) {
+        snprintf(proposal, sizeof proposal, "%d", port);
+    }
+    if (wizard->n_units > 1) {
+        snprintf(text, sizeof text, "Which TCP port shall Baton probe for %s?", unit->name);
+    }
+    wizard->asked = unit;
+    return new_get_answer(wizard, &question);
+}
+
+/* Sets the unit's `greeting` or `speaks_http`. Only a standard greeting is used, because any other
+ * may differ between servers or versions. */
+static void observe_protocol(struct new_unit *unit, const char *address)
+{
+    static const char *const greetings[] = {"220", "* OK", "+OK", "SSH-", NULL};
+    static const char request[] = "HEAD / HTTP/1.0\r\n\r\n";
+    int fd = connect_to(address, unit->port, LISTEN_S);
+    char line[512] = "";
+    bool is_silent;
+
+    if (fd < 0) {
+        return;
+    }
+    is_silent = recv(fd, line, sizeof line - 1, 0) < 0;
+    for (int i = 0; greetings[i] != NULL; i++) {
+        if (strstr(line, greetings[i]) == line) {
+            unit->greeting = greetings[i];
+        }
+    }
+    if (is_silent && send(fd, request, strlen(request), MSG_NOSIGNAL) > 0) {
+        unit->speaks_http = recv(fd, line, sizeof line - 1, 0) > 0 && strstr(line, "HTTP/") == line;
+    }
+    close(fd);
+}
+
+static void find_protocol(const struct wizard *wizard, struct new_unit *unit)
+{
+    const char *address = find_instance(wizard, unit);
+
+    unit->speaks_http = unit->port == 80 || unit->port == 8080 || is_https_port(unit->port);
+    if (address != NULL && unit->port != 0 && rank_port(unit->port) == N_SPOKEN) {
+        observe_protocol(unit, address);
+    }
+}
+
+/* ---- The page ---- */
+
+static size_t discard_body(char *bytes, size_t size, size_t count, void *context)
+{
+    (void)bytes;
+    (void)context;
+    return size * count;
+}
+
+/* Requests a path or URL from the server as the probe will. Fails unless its status is below 400.
+ */
+static bool check_page(
+    struct wizard *wizard, struct new_unit *unit, const char *address, const char *page)
+{
+    const char *scheme = is_https_port(unit->port) ? "https" : "http";
+    char *host =
+        strchr(address, ':') != NULL ? text_format_alloc("[%s]", address) : strdup(address);
+    char *url = text_format_alloc("%s://%s:%d%s", scheme, host, unit->port, page);
+    char *route = text_format_alloc("::%s:", host);
+    struct curl_slist *routes = curl_slist_append(NULL, route);
+    char why[CURL_ERROR_SIZE] = "";
+    CURL *easy = curl_easy_init();
+    long status = 0;
+    bool ok;
+
+    curl_easy_setopt(easy, CURLOPT_URL, page[0] == '/' ? url : page);
+    curl_easy_setopt(easy, CURLOPT_CONNECT_TO, routes);
+    curl_easy_setopt(easy, CURLOPT_PROXY, "");
+    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
+    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
+    curl_easy_setopt(easy, CURLOPT_TIMEOUT, PAGE_S);
+    curl_easy_setopt(easy, CURLOPT_FAILONERROR, 1L);
+    curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, why);
+    curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, discard_body);
+    ok = curl_easy_perform(easy) == CURLE_OK;
+    curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
+    unit->page_redirects = ok && status >= 300;
+    curl_easy_cleanup(easy);
+    curl_slist_free_all(routes);
+    free(route);
+    free(url);
+    free(host);
+    return ok || new_fail(
+                     wizard, BATON_REFUSED, "the page %s fails on %s: %s. Choose one that works",
+                     page, address, why);
+}
+
+static bool set_page(struct wizard *wizard, const char *answer)
+{
+    struct new_unit *unit = wizard->asked;
+    const char *address = find_instance(wizard, unit);
+    bool is_page = answer[0] == '/' || strstr(answer, "http://") == answer ||
+                   strstr(answer, "https://") == answer;
+
+    if (strcmp(answer, NEW_NONE) == 0) {
+        return true;
+    }
+    if (!is_page || strlen(answer) >= sizeof unit->page) {
+        return new_fail(
+            wizard, BATON_INVALID, "%s is not a path like /health, a URL, or " NEW_NONE, answer);
+    }
+    if (unit->port == 0) {
+        return new_fail(
+            wizard, BATON_INVALID, "--page needs the port of %s: add --port", unit->name);
+    }
+    if (address != NULL && !check_page(wizard, unit, address, answer)) {
+        return false;
+    }
+    text_copy(unit->page, sizeof unit->page, answer);
+    return true;
+}
+
+/* Returns the first unit that speaks HTTP, else the first with a port, else the first. */
+static struct new_unit *find_web_unit(struct wizard *wizard)
+{
+    struct new_unit *found = wizard->units;
+
+    for (struct new_unit *unit = wizard->units; unit < wizard->units + wizard->n_units; unit++) {
+        if (unit->speaks_http) {
+            return unit;
+        }
+        if (found->port == 0 && unit->port != 0) {
+            found = unit;
+        }
+    }
+    return found;
+}
+
+/* Proposes only a page that passes now. */
+static bool prompt_page(struct wizard *wizard)
+{
+    struct question question = {
+        "Which page shall Baton probe (a path, a URL, or none)?",
+        "--page",
+        wizard->args->page,
+        NEW_NONE,
+        NEW_NONE,
+        set_page};
+    struct new_unit *unit = find_web_unit(wizard);
+    const char *address = find_instance(wizard, unit);
+
+    if (question.given == NULL && !unit->speaks_http) {
+        return true;
+    }
+    if (question.given == NULL && address != NULL) {
+        if (check_page(wizard, unit, address, "/")) {
+            question.suggestion = question.fallback = "/";
+        } else {
+            fprintf(wizard->out, "warning: %s.\n", wizard->error.text);
+        }
+    }
+    wizard->asked = unit;
+    return new_get_answer(wizard, &question);
+}
+
+bool new_prompt_probes(struct wizard *wizard)
+{
+    char given[ARGS_LIST_SIZE], *rest;
+
+    text_copy(given, sizeof given, wizard->args->ports);
+    for (char *port = strtok_r(given, ", ", &rest); port != NULL;
+         port = strtok_r(NULL, ", ", &rest)) {
+        if (!assign_port(wizard, port)) {
+            return false;
+        }
+    }
+    for (int i = 0; i < wizard->n_units; i++) {
+        if (!prompt_port(wizard, &wizard->units[i])) {
+            return false;
+        }
+        find_protocol(wizard, &wizard->units[i]);
+    }
+    return prompt_page(wizard);
+}
+
+bool new_check_ports(struct wizard *wizard, const struct new_server *server)
+{
+    for (int i = 0; i < wizard->n_units; i++) {
+        const struct new_unit *unit = &wizard->units[i];
+        bool must_answer = unit->port != 0 && unit->on[server - wizard->server].runs;
+
+        if (must_answer && !new_can_connect(server->address, unit->port, CONNECT_S)) {
+            return new_fail(
+                wizard, BATON_REFUSED,
+                "%s runs on %s, but %s port %d does not answer: %s. Baton would restart it. Let it "
+                "listen on all addresses and open the firewall, or use --port none",
+                unit->name, server->name, server->address, unit->port, strerror(errno));
+        }
+    }
+    return true;
+}
+
+/* ---- What Baton will not notice ---- */
+
+/* Prints the unit's ports of a `kind`, except for the port `probed`. */
+static void print_unprobed(
+    const struct wizard *wizard, const struct new_unit *unit, const char *kind, int probed,
+    const char *protocol, const char *remark)
+{
+    json_t *ports = new_list_unit_facts(wizard, unit->name, kind), *value;
+    char list[NEW_WORD_SIZE] = "";
+    const char *port;
+
+    json_object_foreach(ports, port, value)
+    {
+        if (parse_port(port) != probed) {
+            names_append(list, sizeof list, port);
+        }
+    }
+    if (list[0] != '\0') {
+        fprintf(
+            wizard->out, "  - that %s fails on %s port %s%s\n", unit->name, protocol, list, remark);
+    }
+    json_decref(ports);
+}
+
+static void print_unit_limits(const struct wizard *wizard, const struct new_unit *unit)
+{
+    bool has_page = unit->page[0] != '\0';
+    bool awaits_response = has_page || unit->greeting != NULL || rank_port(unit->port) < N_SPOKEN;
+    FILE *out = wizard->out;
+
+    if (unit->port == 0) {
+        fprintf(out, "  - that %s hangs: no port is probed, only whether it runs\n", unit->name);
+    } else if (!awaits_response) {
+        fprintf(
+            out, "  - that %s hangs: the probe of port %d only connects\n", unit->name, unit->port);
+    }
+    if (has_page && unit->page_redirects) {
+        fprintf(
+            out, "  - an error on every page: %s only redirects; give its target to --page\n",
+            unit->page);
+    } else if (has_page) {
+        fprintf(out, "  - errors on other pages than %s\n", unit->page);
+    } else if (unit->speaks_http) {
+        fprintf(out, "  - an error such as 503 on every page of %s; use --page\n", unit->name);
+    }
+    print_unprobed(wizard, unit, "listens", unit->port, "TCP", "");
+    print_unprobed(wizard, unit, "udp", 0, "UDP", "");
+    print_unprobed(
+        wizard, unit, "loopback", unit->port, "TCP", ", which other machines can't reach");
+}
+
+void new_print_unnoticed(const struct wizard *wizard)
+{
+    fprintf(wizard->out, "Baton will not notice:\n");
+    for (int i = 0; !new_uses_nlb_policy(wizard) && i < wizard->n_units; i++) {
+        print_unit_limits(wizard, &wizard->units[i]);
+    }
+    fprintf(
+        wizard->out,
+        "  - wrong answers, failing logins, or the failure of a service that is not listed above\n"
+        "A command of your own can test more: see `check` in baton-resources(7).\n\n");
+}

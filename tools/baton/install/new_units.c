@@ -1,0 +1,428 @@
+/* The units of the service that `baton new` guards, and the mail policy for Postfix and Dovecot. */
+#include "new.h"
+
+#include "base/names.h"
+#include "base/text.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define SMTP_PORT 25
+#define IMAP_PORT 143
+
+int new_get_mail_port(const char *unit)
+{
+    if (strcmp(unit, "postfix.service") == 0 || strcmp(unit, "postfix@-.service") == 0) {
+        return SMTP_PORT;
+    }
+    return strcmp(unit, "dovecot.service") == 0 ? IMAP_PORT : 0;
+}
+
+bool new_is_in_mail_policy(const struct wizard *wizard, const struct new_unit *unit)
+{
+    return wizard->has_mail_policy && new_get_mail_port(unit->name) != 0;
+}
+
+/* ---- Units of other groups ---- */
+
+static bool has_policy(const struct config_group *group, const char *name)
+{
+    return group->policy_file != NULL && strstr(group->policy_file, name) != NULL;
+}
+
+static bool group_manages_unit(const struct config_group *group, const char *unit)
+{
+    for (int i = 0; i < group->n_resources; i++) {
+        const char *name = site_element_attribute(&group->resource[i], "name");
+
+        if (name != NULL && strcmp(name, unit) == 0) {
+            return true;
+        }
+    }
+    for (int i = 0; i < group->n_params; i++) {
+        if (strcmp(group->param[i].value, unit) == 0) {
+            return true;
+        }
+    }
+    if (has_policy(group, NEW_MAIL_POLICY)) {
+        return new_get_mail_port(unit) != 0;
+    }
+    return has_policy(group, "smartermail") && strcmp(unit, "MailService") == 0;
+}
+
+const char *new_find_unit_group(
+    const struct wizard *wizard, const struct new_server *server, const char *unit)
+{
+    for (int i = 0; wizard->existing != NULL && i < wizard->existing->n_groups; i++) {
+        const struct config_group *group = &wizard->existing->group[i];
+
+        for (int j = 0; j < group->n_nodes; j++) {
+            if (group_manages_unit(group, unit) &&
+                new_server_has_ip(server, group->node[j].address)) {
+                return group->name;
+            }
+        }
+    }
+    return NULL;
+}
+
+/* Fails if another group manages the unit on this server, since it could then run twice. */
+static bool check_unmanaged(
+    struct wizard *wizard, const struct new_server *server, const char *unit)
+{
+    const char *group = new_find_unit_group(wizard, server, unit);
+
+    return group == NULL ||
+           new_fail(
+               wizard, BATON_REFUSED, "the group %s already manages %s on %s; see %s", group, unit,
+               server->name, wizard->file);
+}
+
+/* ---- Inspecting a unit ---- */
+
+json_t *new_list_unit_facts(const struct wizard *wizard, const char *unit, const char *kind)
+{
+    json_t *values = json_object();
+    size_t len = strlen(unit);
+    const char *fact;
+
+    for (int i = 0; i < wizard->n_servers; i++) {
+        for (size_t j = 0; (fact = new_get_property(&wizard->server[i], kind, j)) != NULL; j++) {
+            if (strncmp(fact, unit, len) == 0 && fact[len] == ' ') {
+                json_object_set_new(values, fact + len + 1, json_true());
+            }
+        }
+    }
+    return values;
+}
+
+bool new_has_unit_fact(
+    const struct wizard *wizard, const char *unit, const char *kind, const char *value)
+{
+    json_t *values = new_list_unit_facts(wizard, unit, kind);
+    bool found = json_object_get(values, value) != NULL;
+
+    json_decref(values);
+    return found;
+}
+
+static bool inspect_unit(struct wizard *wizard, struct new_unit *unit, int index)
+{
+    struct new_server *server = &wizard->server[index];
+    const char *relative;
+
+    json_object_del(server->facts, "relative");
+    if (!new_inspect_unit(wizard, server, unit->name)) {
+        return false;
+    }
+    if (new_has_property(server, "hollow", "yes")) {
+        return new_fail(
+            wizard, BATON_REFUSED,
+            "%s only starts other units, and has none on %s that start and stop with it. Name the "
+            "unit that does the work; see: systemctl list-units --all '%.*s@*'",
+            unit->name, server->name, (int)strcspn(unit->name, "."), unit->name);
+    }
+    /* Use the real name: an alias like redis.service vanishes when the unit is disabled. */
+    text_copy(unit->name, sizeof unit->name, new_get_property(server, "Id", 0));
+    unit->on[index].runs = server->runs;
+    unit->on[index].is_complete = server->runs && !new_has_property(server, "complete", "no");
+    unit->on[index].enabled = server->enabled;
+    text_copy(unit->on[index].boot_units, sizeof unit->on[index].boot_units, server->boot_units);
+    for (size_t i = 0; (relative = new_get_property(server, "relative", i)) != NULL; i++) {
+        if (!check_unmanaged(wizard, server, relative)) {
+            return false;
+        }
+    }
+    return check_unmanaged(wizard, server, unit->name);
+}
+
+/* Returns true if the service has this unit already, or one that includes it. */
+static bool has_unit(const struct wizard *wizard, const char *name)
+{
+    for (int i = 0; i < wizard->n_units; i++) {
+        const char *other = wizard->units[i].name;
+
+        if (strcmp(other, name) == 0 || new_has_unit_fact(wizard, other, "includes", name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool add_unit(struct wizard *wizard, const char *name)
+{
+    const char *allowed = wizard->on_windows ? NEW_ALNUM ".-_$#() " : NEW_ALNUM ".-_@:\\";
+    struct new_unit unit = {0};
+
+    if (!new_is_valid_name(name, allowed, sizeof unit.name)) {
+        return new_fail(
+            wizard, BATON_INVALID, "%s is not the name of a %s", name,
+            wizard->on_windows ? "Windows service" : "systemd unit");
+    }
+    if (wizard->n_units == NEW_UNITS_MAX) {
+        return new_fail(
+            wizard, BATON_INVALID, "baton new takes up to %d units; add the others to %s later",
+            NEW_UNITS_MAX, wizard->file);
+    }
+    text_copy(unit.name, sizeof unit.name, name);
+    for (int i = 0; i < wizard->n_servers; i++) {
+        if (!inspect_unit(wizard, &unit, i)) {
+            return false;
+        }
+    }
+    if (!has_unit(wizard, unit.name)) {
+        wizard->units[wizard->n_units++] = unit;
+    }
+    return true;
+}
+
+/* Sets `wizard->unit`, and on Linux asks the servers for the units' ports and companions. */
+static bool inspect_service(struct wizard *wizard)
+{
+    bool ok = true;
+
+    wizard->unit[0] = '\0';
+    for (int i = 0; i < wizard->n_units; i++) {
+        names_append(wizard->unit, sizeof wizard->unit, wizard->units[i].name);
+    }
+    for (int i = 0; ok && !wizard->on_windows && i < wizard->n_servers; i++) {
+        ok = new_inspect_server(
+            wizard, &wizard->server[i], "find the ports", "print_service_facts", wizard->unit, "");
+    }
+    return ok;
+}
+
+static bool add_units(struct wizard *wizard, const char *list)
+{
+    const char *separators = wizard->on_windows ? "," : ", ";
+    char *copy = strdup(list), *rest;
+    bool ok = true;
+
+    for (char *name = strtok_r(copy, separators, &rest); ok && name != NULL;
+         name = strtok_r(NULL, separators, &rest)) {
+        ok = add_unit(wizard, name + strspn(name, " "));
+    }
+    free(copy);
+    if (ok && wizard->n_units == 0) {
+        return new_fail(wizard, BATON_INVALID, "name at least one unit");
+    }
+    return ok && inspect_service(wizard);
+}
+
+bool new_set_units(struct wizard *wizard, const char *answer)
+{
+    wizard->n_units = 0;
+    if (!add_units(wizard, answer)) {
+        return false;
+    }
+    wizard->n_named = wizard->n_units;
+    for (int i = 0; wizard->n_units > 1 && i < wizard->n_units; i++) {
+        if (new_has_property(wizard->server, "smartermail", wizard->units[i].name)) {
+            return new_fail(
+                wizard, BATON_INVALID, "name only %s, and add other services to %s later",
+                wizard->units[i].name, wizard->file);
+        }
+    }
+    return true;
+}
+
+const struct new_unit *new_get_ordered_unit(const struct wizard *wizard, int rank)
+{
+    return &wizard->units[(wizard->n_named + rank) % wizard->n_units];
+}
+
+/* ---- Companions ---- */
+
+static bool set_companions(struct wizard *wizard, const char *answer)
+{
+    wizard->n_units = wizard->n_named;
+    return strcmp(answer, NEW_NONE) == 0 || add_units(wizard, answer);
+}
+
+/* The units of a proxy are started on all servers, which is safe only if they run there already. */
+static bool may_propose(const struct wizard *wizard, const char *name)
+{
+    for (int i = 0; i < wizard->n_servers; i++) {
+        const struct new_server *server = &wizard->server[i];
+        bool runs = new_find_property(server, "companion", name, ' ') != NULL;
+        bool would_be_started = wizard->shape == NEW_PROXY && !runs;
+
+        if (would_be_started || new_find_unit_group(wizard, server, name) != NULL) {
+            return false;
+        }
+    }
+    return !has_unit(wizard, name);
+}
+
+bool new_prompt_companions(struct wizard *wizard)
+{
+    char list[sizeof wizard->unit] = "", name[NEW_WORD_SIZE];
+    struct question question = {
+        "Which other units belong to the service (or none)?",
+        "--with",
+        wizard->args->with,
+        list,
+        list,
+        set_companions};
+    const char *fact;
+
+    for (int i = 0; i < wizard->n_servers; i++) {
+        const struct new_server *server = &wizard->server[i];
+
+        for (size_t j = 0; (fact = new_get_property(server, "companion", j)) != NULL; j++) {
+            snprintf(name, sizeof name, "%.*s", (int)strcspn(fact, " "), fact);
+            if (strstr(list, name) == NULL && may_propose(wizard, name)) {
+                names_append(list, sizeof list, name);
+                fprintf(wizard->out, "On %s, %s.\n", server->name, fact);
+            }
+        }
+    }
+    if (list[0] == '\0' && question.given == NULL) {
+        return true;
+    }
+    return new_get_answer(wizard, &question);
+}
+
+/* ---- The mail policy ---- */
+
+static int count_instances(const struct wizard *wizard, const struct new_unit *unit)
+{
+    int count = 0;
+
+    for (int i = 0; i < wizard->n_servers; i++) {
+        count += unit->on[i].runs;
+    }
+    return count;
+}
+
+/* Returns true if the service has the policy's unit for this port, and that unit may listen on it.
+ */
+static bool has_mail_unit(const struct wizard *wizard, int port)
+{
+    char text[16];
+
+    snprintf(text, sizeof text, "%d", port);
+    for (const struct new_unit *unit = wizard->units; unit < wizard->units + wizard->n_units;
+         unit++) {
+        if (new_get_mail_port(unit->name) == port) {
+            return count_instances(wizard, unit) == 0 ||
+                   new_has_unit_fact(wizard, unit->name, "listens", text);
+        }
+    }
+    return false;
+}
+
+static bool is_given_as(const char *option, const char *value)
+{
+    return option != NULL && strcmp(option, value) == 0;
+}
+
+static const char *propose_standby(const struct wizard *wizard)
+{
+    const struct args *args = wizard->args;
+
+    if (is_given_as(args->address, NEW_NONE) || is_given_as(args->ports, NEW_NONE)) {
+        return NEW_NONE;
+    }
+    if (wizard->shape == NEW_PROXY) {
+        return "hot";
+    }
+    if (wizard->shape == NEW_DISK || is_given_as(args->fence, "self")) {
+        return "cold";
+    }
+    /* Any further unit, such as a database, may be one that must not run twice. */
+    for (int i = 0; i < wizard->n_units; i++) {
+        const struct new_unit *unit = &wizard->units[i];
+
+        if (new_get_mail_port(unit->name) == 0 &&
+            count_instances(wizard, unit) < wizard->n_servers) {
+            return "cold";
+        }
+    }
+    return "hot";
+}
+
+static bool set_mail_policy(struct wizard *wizard, const char *answer)
+{
+    bool is_hot = strcmp(answer, "hot") == 0;
+    enum new_shape impossible = is_hot ? NEW_DISK : NEW_PROXY;
+
+    if (strcmp(answer, NEW_NONE) == 0) {
+        return true;
+    }
+    if (!is_hot && strcmp(answer, "cold") != 0) {
+        return new_fail(wizard, BATON_INVALID, "%s is not hot, cold or " NEW_NONE, answer);
+    }
+    if (wizard->shape == impossible) {
+        return new_fail(
+            wizard, BATON_INVALID, "the shape disk needs a cold standby, and proxy a hot one");
+    }
+    wizard->has_mail_policy = true;
+    if (is_hot) {
+        wizard->shape = NEW_PROXY;
+    }
+    return true;
+}
+
+bool new_prompt_mail_policy(struct wizard *wizard)
+{
+    static const char needs[] = "needs Postfix on port 25 and Dovecot on port 143";
+    const char *standby = propose_standby(wizard);
+    struct question question = {
+        "Use the mail policy (hot, cold or none)?",
+        "--mail-policy",
+        wizard->args->mail_policy,
+        standby,
+        standby,
+        set_mail_policy};
+    bool has_smtp = has_mail_unit(wizard, SMTP_PORT), has_imap = has_mail_unit(wizard, IMAP_PORT);
+
+    if (has_smtp && has_imap) {
+        fprintf(
+            wizard->out,
+            "The mail policy checks that mail would work on the standby, which is either:\n"
+            "  hot   Postfix and Dovecot run on all servers, and only the address moves\n"
+            "  cold  they run only on the active server\n");
+        return new_get_answer(wizard, &question);
+    }
+    if (question.given != NULL && strcmp(question.given, NEW_NONE) != 0) {
+        return new_fail(wizard, BATON_INVALID, "--mail-policy %s", needs);
+    }
+    if (has_smtp || has_imap) {
+        fprintf(wizard->out, "The mail policy is not used: it %s.\n", needs);
+    }
+    return true;
+}
+
+/* ---- The state of the whole service ---- */
+
+static void sum_up_server(struct wizard *wizard, int index)
+{
+    struct new_server *server = &wizard->server[index];
+    struct text_buffer boot_units = {server->boot_units, sizeof server->boot_units, 0};
+    bool must_boot = wizard->shape == NEW_PROXY;
+
+    server->runs = false;
+    server->runs_all = true;
+    server->n_running = 0;
+    server->enabled = must_boot;
+    server->boot_units[0] = '\0';
+    for (int i = 0; i < wizard->n_units; i++) {
+        const struct new_unit_state *state = &wizard->units[i].on[index];
+
+        server->runs |= state->runs;
+        server->runs_all &= state->is_complete;
+        server->n_running += state->runs && i < wizard->n_named;
+        if (state->enabled != must_boot) {
+            server->enabled = state->enabled;
+            text_append(&boot_units, "%s%s", boot_units.len > 0 ? " " : "", state->boot_units);
+        }
+    }
+}
+
+void new_sum_up_units(struct wizard *wizard)
+{
+    for (int i = 0; i < wizard->n_servers; i++) {
+        sum_up_server(wizard, i);
+    }
+}
