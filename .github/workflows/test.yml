@@ -25,6 +25,7 @@ jobs:
           - models
           - failover
           - everyday
+          - stock
           - month
           - scale
           - disturbances

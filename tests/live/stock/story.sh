@@ -1,0 +1,155 @@
+#!/bin/bash
+# story.sh BUILD SERVICE: `baton new` guards one of services/ as it proposes. The service then lives through planned work
+# and faults, while a real client uses it. A story that passes leaves its outages in BUILD/stock/SERVICE, for `table`.
+# shellcheck disable=SC2034,SC2317  # variables and functions for the lab
+# shellcheck source=tests/live/everyday/common
+. "$(dirname "$0")/../everyday/common"
+HERE=$LAB_ROOT/tests/live/stock NAME=${2:?the service}
+# shellcheck source=tests/live/stock/site
+. "$HERE/site"
+# shellcheck source=/dev/null
+. "$HERE/services/$NAME" || exit 2
+if [ ${#PACKAGES[@]} -gt 0 ]; then
+    download "stock-$NAME" "${PACKAGES[@]}" || exit 2
+fi
+lab_enter systemd "$@"
+
+OUTAGE_MAX_MS=15000 # besides the service's own start
+LAB_GROUP=app LAB_CLIENT=$HERE/client LAB_CLIENT_EVERY_MS=400 LAB_BATON_SECONDS=90
+EVIDENCE=$LAB_DIR/evidence RESULT=$LAB_BUILD/stock/$NAME
+export LAB_INTERFACE
+declare -A OUTAGE_MS
+
+find_active() { tail -n 1 "$EVIDENCE/answers" | cut -d ' ' -f 2; }
+find_standby() { printf '%s\n' "${LAB_NODES[@]}" | grep -vx "$(find_active)"; }
+find_daemon() { lab_on "$1" pgrep --oldest --exact "$2"; } # SERVER NAME
+is_ready() { lab_headline_has "runs on $(find_active)\. $(find_standby) is ready\." && lab_served; }
+
+has_all_daemons() {
+    local daemon
+    for daemon in "${DAEMONS[@]}"; do find_daemon "$(find_active)" "$daemon" || return; done
+}
+
+is_standby_idle() {
+    local daemon
+    [ "$SERVICE_STANDBY" = cold ] || return 0
+    for daemon in "${DAEMONS[@]}"; do not find_daemon "$(find_standby)" "$daemon" || return; done
+}
+
+settles() { wait_for 30 has_all_daemons && lab_await_write 30 && wait_for 40 is_ready && is_standby_idle; }
+
+# with_connection COMMAND…: runs the command while another client stays connected.
+with_connection() {
+    local client status=0
+    : >"$LAB_DIR/session"
+    lab_exec client "$LAB_CLIENT" "$SERVICE_PROTOCOL" "$LAB_FLOATING" "$SERVICE_PORT" >"$LAB_DIR/session" &
+    client=$!
+    wait_for 15 grep server "$LAB_DIR/session" && "$@" || status=1
+    kill $client
+    return $status
+}
+
+# ---- The chapters. Each gets the server that it happens to --------------------------------------
+
+play_restart() { lab_ask lab_on "$1" systemctl restart "${UNITS[@]}" && settles && lab_served_by "$1"; }
+play_move() { lab_ask with_connection lab_baton failover --wait && settles && not lab_served_by "$1"; }
+play_failback() { lab_ask lab_baton failback --wait && settles && lab_served_by server01; }
+play_reboot() { lab_reboot "$1" && wait_for 30 has_login "$1" && settles; }
+play_kill() { lab_ask with_connection kill_daemon "$@"; }
+play_boot() { lab_boot "$1" && settles && wait_for 40 is_resolved; }
+
+# Before Baton has logged in again, "is ready" may date from before the reboot.
+has_login() { on "$1" 'journalctl --boot --unit ssh | grep Accepted'; }
+
+is_resolved() { grep -h '^Subject:.*a failure' "$MAILBOX"/mail.* | tail -n 1 | grep resolved; }
+
+kill_daemon() { # SERVER NAME
+    local pid
+    pid=$(find_daemon "$1" "$2") && on "$1" "pgrep --exact $2; kill -KILL $pid" >"$LAB_DIR/old-pids" || return
+    wait_for 40 is_replaced "$@" && settles
+}
+
+# The children of a killed daemon have its name, and may serve for a while.
+is_replaced() { # SERVER NAME
+    [ "$(find_active)" != "$1" ] || lab_on "$1" pgrep --parent 1 --exact "$2" | grep -vxFf "$LAB_DIR/old-pids"
+}
+
+# The wizard proposes no fence, so a person follows the advice of the status.
+play_power() {
+    local standby
+    standby=$(find_standby)
+    lab_ask lab_power_off "$1" && wait_for 60 advises_confirmation "$1" || return
+    lab_baton confirm-stopped app "$1" --reason "its power is off" && wait_for 40 lab_is_active "$standby"
+}
+advises_confirmation() { lab_baton status | tr -s ' \n' ' ' | grep "baton confirm-stopped app $1"; }
+
+play_remove() {
+    lab_baton remove app --yes && lab_parallel "${LAB_NODES[*]}" is_clean || return
+    lab_reboot "$(find_standby)" && is_standby_idle && lab_await_write 15 && has_all_daemons
+}
+is_clean() { on "$1" '! find /etc /usr/local /run/systemd/system ! -type d -path "*baton*" | grep .'; }
+
+# play TITLE CHAPTER SERVER [ARGUMENT]: plays a chapter, and checks its longest outage.
+play() {
+    local began=$EPOCHREALTIME answered outage_ms
+    answered=$(tail -n 1 "$EVIDENCE/answers" | cut -d ' ' -f 1)
+    if ! check "$1" "play_$2" "${@:3}"; then
+        lab_baton status
+    fi
+    echo "$began $EPOCHREALTIME $2 $3" >>"$EVIDENCE/chapters"
+    outage_ms=$(lab_outage "$answered")
+    check "... with an outage of $outage_ms ms" test "$outage_ms" -le $((OUTAGE_MAX_MS + START_MS))
+    if [ "$outage_ms" -gt "${OUTAGE_MS[$2]:-0}" ]; then
+        OUTAGE_MS[$2]=$outage_ms
+    fi
+}
+
+# Runs the lab's final checks, which decide whether there is a result.
+finish() {
+    local status=$? server chapter
+    for server in "${LAB_SERVERS[@]}"; do
+        lab_on "$server" journalctl --quiet --no-hostname -o short-precise >"$LAB_DIR/$server/journal"
+    done
+    if [ $status -ne 0 ]; then
+        LAB_FAILED=$((LAB_FAILED + 1))
+        lab_finish
+    fi
+    lab_stop_client
+    check "every message was true" "$HERE/judge-messages" "$MAILBOX" "$EVIDENCE"
+    (lab_finish) || exit 1
+    mkdir -p "${RESULT%/*}"
+    {
+        printf '%s\t%s' "$TITLE" "$START_MS"
+        for chapter in kill restart move power failback; do printf '\t%s' "${OUTAGE_MS[$chapter]}"; done
+        echo
+    } >"$RESULT"
+}
+
+# ---- The story ----------------------------------------------------------------------------------
+
+rm -f "$RESULT"
+trap finish EXIT
+site_up
+require "baton new guards it" manual_baton new app --servers "$(lab_address server01),$(lab_address server02)" \
+    --user admin --notify ops@baton.test --mail-server "$MAIL_SERVER" --take-over "${ANSWERS[@]}"
+cp "$LAB_DIR/output" "$LAB_DIR/wizard"
+: >"$LAB_DIR/server03/runs-batond"
+lab_start_client
+require "the client is served" lab_await_write 15
+require "the standby is ready" settles
+
+# Planned work comes first. After a fault, a false alarm would be hidden in the messages about that fault.
+play "a restart by hand" restart server01
+play "a planned move with an open connection" move "$(find_active)"
+play "a reboot of the standby" reboot "$(find_standby)"
+play "a move back to it" failback server02
+for daemon in "${DAEMONS[@]}"; do
+    play "$daemon is killed" kill "$(find_active)" "$daemon"
+    if [ "$(find_active)" != server01 ]; then
+        play "a move back after that" failback server02
+    fi
+done
+play "a power cut" power server01
+play "the server returns, and the failure is resolved" boot server01
+play "the failback" failback server02
+play "baton remove leaves the service running on one server" remove server01
