@@ -1,5 +1,5 @@
 #!/bin/bash
-# Follows the guide baton-floating-ip(7), with its configuration and its commands in order, and then the section of
+# Follows baton-floating-ip(7) without the wizard, with its configuration and its commands, and then the section of
 # baton-security(7) that limits Baton's ssh key. Only apt is replaced, by an installation of this build;
 # any-service.sh and package.sh use the real apt.
 # shellcheck disable=SC2016  # scripts for the servers' shells
