@@ -22,7 +22,7 @@ end
 files["tests/windows/*.lua"] = { std = "lua54", globals = { "arg" }, read_globals = { "lab_unbase64", "lab_sha256", "lab_ticks", "lab_lose", "lab_kill", "lab_counts", "lab_start_task", "lab_set_port" } }
 files["lua/**/*.lua"] = closed(seen_by_policies)
 files["policies/**/*.lua"] = closed { "commands", "default", "dovecot", "health", "iis", "json", "nlb", "postfix",
-    "remediation", "remote", "resource", "settings", "smartermail", "systemd", "windows",
+    "mail_checks", "remediation", "remote", "resource", "settings", "smartermail", "systemd", "windows",
     (table.unpack or unpack)(seen_by_policies) }
 files["tests/live/**/*.lua"] = closed(seen_by_policies)
 files["tests/unit/**/*.lua"] = closed(seen_by_policies)

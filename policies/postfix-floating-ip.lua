@@ -4,7 +4,7 @@
 --- Hot standby, the default: Postfix and Dovecot run on every server all the time, and only the floating address moves.
 --- Cold standby: they run only on the active node.
 ---
---- A crashed mail service is detected at once and restarted in place; a hung one after half a minute. If the restart
+--- A crashed mail service is detected at once and restarted in place; a hung one within a minute. If the restart
 --- does not help, the service fails over. It fails back when the preferred server has been healthy for ten minutes.
 --- With restarts=0, a crashed service fails over in well under a second.
 ---
@@ -19,10 +19,13 @@ settings.declare {
     imap_port        = settings.integer(143, 1, 65535),
     postfix_config   = settings.optional "string", -- a directory: use `postfix -c` instead of systemd
     dovecot_config   = settings.optional "string", -- a file: use `dovecot -c` instead of systemd
+    recipient        = settings.optional "string", -- an address that every server must accept; no mail is sent
 
+    -- The servers log each probe, so this is its interval while nothing suggests a fault. Default: 12 times `every`.
+    quiet_every      = settings.optional "duration",
     tripwire         = true, -- hot standby: probe at once if the active mail service closes an idle connection
-    -- With a fence: seconds between pings; 0: off. Use 1 for virtual servers that are migrated or snapshotted.
-    heartbeat        = settings.duration(0.1, 0),
+    -- With a fence: seconds between pings; 0: off. Three lost pings begin a failover.
+    heartbeat        = settings.duration(1.5, 0),
     restart_deadline = settings.duration(15, 0.1), -- seconds; both programs start quickly
 }
 local hot = set.standby == "hot"
@@ -30,12 +33,14 @@ local hot = set.standby == "hot"
 -- Probes: each service must greet and answer a command. -------------------------------------
 
 local tripwire = hot and set.tripwire
+local quiet_every = set.quiet_every or 12 * set.every
 local smtp = postfix.instance { config = set.postfix_config, port = set.smtp_port, probes = {
-    smtp   = probe.smtp { port = set.smtp_port, tripwire = tripwire },
+    smtp   = probe.smtp { port = set.smtp_port, tripwire = tripwire, quiet_every = quiet_every,
+                          recipient = set.recipient or "postmaster" },
     master = postfix.master_probe { smtp = "smtp", overdue = set.every + set.timeout, config = set.postfix_config },
 } }
 local imap = dovecot.instance { config = set.dovecot_config, port = set.imap_port, probes = {
-    imap   = probe.imap { port = set.imap_port, tripwire = tripwire },
+    imap   = probe.imap { port = set.imap_port, tripwire = tripwire, quiet_every = quiet_every },
 } }
 
 -- The other probes, the remediation and the transitions are those of default.lua.
@@ -43,4 +48,8 @@ return policy {
     -- Postfix may deliver through Dovecot, so it starts last and stops first.
     resources = hot and { address.floating() } or { address.floating(), imap, smtp },
     requires  = hot and { smtp = smtp, imap = imap } or {},
+
+    -- A server is ready if its configuration and accounts are those of the active one, and its mail is on the share.
+    checks = mail_checks.make { postfix_config = set.postfix_config, dovecot_config = set.dovecot_config,
+                                port = set.smtp_port, recipient = set.recipient },
 }

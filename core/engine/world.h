@@ -160,6 +160,8 @@ struct world_request {
             int port;
             bool verify;         /* verify the server's certificate */
             const char *ca_file; /* NULL: use the system's CA store */
+            /* The address for RCPT TO; NULL: "postmaster". The result's `out` is the reply. */
+            const char *recipient;
         } mail;
         struct {
             const char *method, *url;

@@ -1,5 +1,6 @@
 --- Preflight checks that compare each standby with the active node, where the service is known to work.
 
+local inventory    = require "inventory"
 local remote       = require "remote"
 local tables       = require "tables"
 local unit_scripts = require "unit_scripts"
@@ -9,6 +10,8 @@ local comparison = {}
 local ACCOUNTS = table.concat({ unit_scripts.READ_SERVICE,
     script_file "preflight/accounts.sh" }, "\n")
 local SOFTWARE = script_file "preflight/software.sh"
+local FILES = script_file "inventory/files.sh"
+local WINDOWS_FILES = script_file "inventory/files.ps1"
 
 -- Returns a function that waits for a script, and returns { KIND = { NAME = VALUE } }; `uses` is a set of "KIND NAME".
 local function make_fetcher(script, ...)
@@ -84,15 +87,41 @@ local function make_check(item, fetch, compare, find_active)
     return check(item)
 end
 
+-- Returns the units of the service. With a hot standby, no unit moves, and they are requirements.
+local function list_units(resources)
+    local units = {}
+    local function add_unit(r)
+        if r.unit and not r.disk and not tables.contains(units, r.unit) then
+            table.insert(units, r.unit)
+        end
+    end
+    for _, r in ipairs(resources) do
+        add_unit(r)
+    end
+    if not units[1] then
+        for _, r in pairs(resources.required or {}) do
+            add_unit(r)
+        end
+    end
+    return units
+end
+
+--- Returns the check of the setting same_files.
+---@param paths string[]  files, and on Linux also directories
+---@return Check
+function comparison.make_files_check(paths)
+    return inventory.make_check { name = "same-files", title = "the named files are as on the active node",
+        script = FILES, windows = WINDOWS_FILES, arguments = paths, required = paths,
+        advice = "copy the right version to all servers, or correct the setting same_files; Baton copies nothing" }
+end
+
 --- Returns the checks of a group's resources.
 ---@param resources Resource[]
 ---@param find_active fun(): Node  may wait
 ---@return Check[]
 function comparison.make_checks(resources, find_active)
-    local units, directories = {}, tables.join({ group.share }, tables.list_field(resources, "directory"))
-    for _, r in ipairs(resources) do
-        units[#units + 1] = not r.disk and r.unit or nil
-    end
+    local units = list_units(resources)
+    local directories = tables.join({ group.share }, tables.list_field(resources, "directory"))
     if #group.nodes < 2 then
         return {}
     elseif remote.on_windows() then

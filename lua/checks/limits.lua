@@ -3,7 +3,8 @@
 --- The probes stay within the default limits of sshd, Postfix, Dovecot, fail2ban and SmarterMail. These checks find
 --- stricter settings, which need an exemption. See PROBES AND SERVER LIMITS in baton-policy(7).
 
-local remote = require "remote"
+local mail_address = require "mail_address"
+local remote       = require "remote"
 
 local limits = {}
 
@@ -91,27 +92,35 @@ end
 
 -- ---- fail2ban ----------------------------------------------------------------------------------
 
--- A script that prints each fail2ban jail that counts connections without a login: its name, then its ignoreip.
+-- A script that prints each fail2ban jail that has the text $1 in its filter: its name, then its ignoreip.
 local READ_JAILS = [[
 for jail in $(fail2ban-client status 2>/dev/null | sed -n 's/.*Jail list://p' | tr , ' '); do
-    fail2ban-client get "$jail" failregex | grep -q 'no auth attempts' || continue
+    fail2ban-client get "$jail" failregex | grep -qF "$1" || continue
     echo "jail $jail" $(fail2ban-client get "$jail" ignoreip | sed -n 's/^[|`]- //p')
 done]]
 
-local function check_fail2ban(node, found)
-    local result = found.fail2ban and remote.query_server(node, { command = remote.shell(READ_JAILS), timeout = 30 })
+local function check_fail2ban(node, found, filter_text, victims)
+    local request = { command = remote.shell(READ_JAILS, filter_text), timeout = 30 }
+    local result = found.fail2ban and remote.query_server(node, request)
     for jail, ignored in (result and result.out or ""):gmatch "jail (%S+)([^\n]*)" do
         if limits.is_in_networks(found.client, ignored) == false then
-            return ("fail2ban's jail %s bans clients that don't log in, such as the IMAP and POP3 probes"):format(jail),
+            return ("fail2ban's jail %s bans %s"):format(jail, victims),
                 ("on %s: add %s to ignoreip in /etc/fail2ban/jail.local, then fail2ban-client reload")
                     :format(node.name, found.client)
         end
     end
 end
 
+-- Returns true if Postfix rejects the recipient of the probe, which fail2ban may count as an attack.
+local function is_rejected(node, p)
+    local result = mail { proto = "smtp", host = node.address, port = p.port, tls = p.tls,
+        recipient = mail_address.complete(p.recipient, node.address) }
+    return result.ok and result.out:find "^[45]" ~= nil and not result.out:find "^450 4%.2%." -- greylisting
+end
+
 -- ---- The checks --------------------------------------------------------------------------------
 
-local function make_mail_check(smtp_per_second, has_mailbox_probe)
+local function make_mail_check(smtp_per_second, has_mailbox_probe, recipient_probe)
     return {
         name = "limits", title = "the server's rate limits allow the probes", timeout = 60,
         run = function(node)
@@ -127,7 +136,12 @@ local function make_mail_check(smtp_per_second, has_mailbox_probe)
                 problem, advice = check_postfix_rates(node, found, smtp_per_second)
             end
             if found.client and has_mailbox_probe and not problem then
-                problem, advice = check_fail2ban(node, found)
+                problem, advice = check_fail2ban(node, found, "no auth attempts",
+                    "clients that don't log in, such as the IMAP and POP3 probes")
+            end
+            local may_be_banned = found.client and found.fail2ban and recipient_probe
+            if may_be_banned and not problem and is_rejected(node, recipient_probe) then
+                problem, advice = check_fail2ban(node, found, "RCPT", "rejected senders, such as the SMTP probe")
             end
             return not problem, problem or "neither Postfix nor fail2ban blocks the probes", advice
         end,
@@ -148,10 +162,14 @@ end
 --- Returns the preflight checks of server limits that apply to the policy's probes.
 function limits.make_checks(spec)
     local smtp_per_second, has_mailbox_probe, of_sshd, by_ssh = 0, false, nil, false
+    local recipient_probe
     for name, made in pairs(type(spec.probes) == "table" and spec.probes or {}) do
         local kind = type(made) == "table" and made.kind
         if kind == "smtp" then
             smtp_per_second = smtp_per_second + 1 / (tonumber(made.every) or 2)
+            if made.recipient then
+                recipient_probe = made
+            end
         elseif kind == "tcp" and tostring(made.expect):match "^SSH" then
             of_sshd = name
         end
@@ -162,7 +180,7 @@ function limits.make_checks(spec)
     end
     local list = { of_sshd and make_sshd_check(of_sshd) }
     if by_ssh and (smtp_per_second > 0 or has_mailbox_probe) then
-        list[#list + 1] = make_mail_check(smtp_per_second, has_mailbox_probe)
+        list[#list + 1] = make_mail_check(smtp_per_second, has_mailbox_probe, recipient_probe)
     end
     return list
 end

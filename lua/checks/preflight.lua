@@ -3,12 +3,14 @@
 --- A policy's own check replaces the built-in check of the same name. Baton itself adds the checks that need no node:
 --- how an unreachable server is handled, and when the last drill ran.
 
+local assembled      = require "assembled"
 local autostart      = require "autostart"
 local comparison     = require "comparison"
 local cross_platform = require "cross_platform"
 local limits         = require "limits"
 local remote         = require "remote"
 local resource       = require "resource"
+local setting_values = require "setting_values"
 local tables         = require "tables"
 local unit_scripts   = require "unit_scripts"
 local windows_login  = tables.find(group.nodes, remote.is_windows) and require "windows_login" or {}
@@ -559,6 +561,7 @@ end
 ---@param tools { clock: function, run_probe: function, list: ResourceList }  from the policy host
 ---@return Check[]
 function preflight.make_checks(spec, tools)
+    assembled.find_active_node = function() return find_active_node(tools.list) end
     local has_ssh_node = tables.find(group.nodes, function(node) return node.transport == "ssh" end)
     local has_linux_node = tables.find(group.nodes, function(node) return not remote.is_windows(node) end)
     local list = { check(servers), check(reached), check(make_clock_check(spec, tools)),
@@ -590,7 +593,11 @@ function preflight.make_checks(spec, tools)
         list[#list + 1] = remember_pass(tools.list, autostart.make_check(spec.resources))
     end
     list[#list + 1] = remember_pass(tools.list, make_cgroup_check(spec))
-    list = tables.join(list, comparison.make_checks(spec.resources, function() return find_active_node(tools.list) end))
+    list = tables.join(list, comparison.make_checks(spec.resources, assembled.find_active_node))
+    local same_files = setting_values.values.same_files or {}
+    if same_files[1] then
+        table.insert(list, comparison.make_files_check(same_files))
+    end
     if group.share and can_reach_share(spec) then
         list[#list + 1] = check(make_share_check(spec, tools))
         list[#list + 1] = has_linux_node and check(delegations) or nil

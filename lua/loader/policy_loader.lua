@@ -12,8 +12,8 @@ local tables         = require "tables"
 local policy_loader = {}
 
 local PUBLIC = tables.to_set { "address", "commands", "container", "dovecot", "drbd", "duration", "files", "health",
-    "iis", "json", "nlb", "ocf", "postfix", "powershell", "remediation", "remote", "resource", "settings", "setup",
-    "smartermail", "systemd", "tables", "windows" }
+    "iis", "json", "mail_checks", "nlb", "ocf", "postfix", "powershell", "remediation", "remote", "resource",
+    "settings", "setup", "smartermail", "systemd", "tables", "windows" }
 local SHIPPED = tables.to_set { "default", "postfix-floating-ip", "smartermail-linux", "smartermail-nlb" }
 
 local core                -- the host's primitives

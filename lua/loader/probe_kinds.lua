@@ -1,6 +1,7 @@
 --- The basic kinds of probe, such as `probe.tcp`: their keys, roles and requests. probes.lua builds on them.
 
 local floating_ip   = require "floating_ip"
+local mail_address  = require "mail_address"
 local remote        = require "remote"
 local script_values = require "script_values"
 
@@ -199,15 +200,17 @@ local function make_probe_keys(...)
     return { "every", "timeout", "fall", "rise", "on", "via", "warn_only", ... }
 end
 
-local function define_mail_probe(proto, greeting)
+local function define_mail_probe(proto, greeting, ...)
     return {
-        keys = make_probe_keys("response_timeout", "port", "tls", "verify", "ca_file", "host", "tripwire"),
+        keys = make_probe_keys("response_timeout", "port", "tls", "verify", "ca_file", "host", "tripwire",
+            "quiet_every", ...),
         patient = true,
         request = function(p, node)
             return {
                 kind = "mail", proto = proto, host = get_probe_host(p, node), port = p.port, tls = p.tls,
                 verify = p.verify, ca_file = p.ca_file, timeout = p.timeout or 1, response_timeout = p.response_timeout,
                 greeting = p.tls ~= "tls" and greeting or nil,
+                recipient = mail_address.complete(p.recipient, get_probe_host(p, node)),
             }
         end,
     }
@@ -231,7 +234,7 @@ local kinds = {
     ping    = { keys = make_probe_keys "host", request = build_ping_request, frequent = true, role = "heartbeat" },
     ssh     = { keys = make_probe_keys "response_timeout", request = build_ssh_request, patient = true,
                 role = "login" },
-    smtp    = define_mail_probe("smtp", "220"),
+    smtp    = define_mail_probe("smtp", "220", "recipient"),
     imap    = define_mail_probe("imap", "* "),
     pop3    = define_mail_probe("pop3", "+OK"),
     http    = { keys = make_probe_keys("response_timeout", "path", "port", "scheme", "url", "expect", "match",

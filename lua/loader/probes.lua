@@ -107,6 +107,10 @@ function probes.clients(_, list)
     local fields = tables.merge({}, model)
     fields.via, fields.on, fields.every = "floating", "active", get_slow_interval(list)
     fields.tripwire, fields.fall, fields.rise = nil, nil, nil
+    fields.recipient = nil -- This probe only tests the path to the service.
+    if model.quiet_every then
+        fields.quiet_every = 3 * model.quiet_every
+    end
     return probe[model.kind](fields)
 end
 

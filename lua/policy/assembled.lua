@@ -4,4 +4,11 @@
 ---@field default_health Health  implements health.default for this group's resources and probes
 local assembled = {}
 
+--- Returns the node that runs the service, or else the preferred one. preflight.lua replaces this function with one
+--- that asks the nodes, and so may wait.
+---@return Node
+function assembled.find_active_node()
+    return group.active_node or group.nodes[1]
+end
+
 return assembled

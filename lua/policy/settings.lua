@@ -106,6 +106,7 @@ setting_values.common = {
     disk             = on_windows and "C:\\Windows\\Temp" or "/var/tmp", -- directory for the disk probe; "": no probe
     clock_every      = settings.duration(60, 0.05),
     max_skew         = settings.duration(2, 0), -- a larger clock offset raises a warning
+    same_files       = settings.paths(), -- files that must be equal on all nodes
 
     restarts         = settings.integer(1, 0), -- restarts on the active node before a failover
     restarts_within  = settings.duration(600, 1),

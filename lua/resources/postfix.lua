@@ -13,6 +13,7 @@ local systemd  = require "systemd"
 local postfix = {}
 
 local READ_STATUS = script_file "postfix/status.sh" .. "\n"
+local MASTER = script_file "postfix/master.sh"
 local START = 'postfix -c "$1" start'
 local STATUS = READ_STATUS .. "exit $?"
 local STOP = READ_STATUS .. script_file "postfix/stop.sh"
@@ -34,20 +35,26 @@ end
 postfix.instance = require("origin").track("postfix.instance", postfix.instance)
 
 --- Returns a probe that fails if Postfix's master process is dead. An smtpd that outlives its master keeps the port
---- open, which looks like a busy server to an SMTP probe. The node is checked only while the SMTP probe is overdue.
+--- open, which looks like a busy server to an SMTP probe. The node is checked only while the SMTP probe is overdue or
+--- quiet. The probe's value changes when Postfix is reloaded or suspended, which runs a quiet SMTP probe at once.
 ---@param spec { smtp: string, overdue: number, config?: string }  smtp: the name of the SMTP probe. overdue: seconds
 ---   since its last result. config: the configuration directory (default /etc/postfix)
 ---@return Probe
 function postfix.master_probe(spec)
     local overdue = duration.to_seconds(spec.overdue, "postfix.master_probe: overdue")
-    local request = { command = remote.shell(STATUS, spec.config or "/etc/postfix"), timeout = 3,
-        query = "service:postfix.running" }
+    local request = { command = remote.shell(MASTER, spec.config or "/etc/postfix"), timeout = 3,
+        query = "service:postfix.awake" }
     return probe.custom { on = "active", timeout = 4, fall = 2, rise = 1, pure = true, run = function(node)
         local smtp = node[spec.smtp]
-        if smtp.status == "ok" and smtp.seen_for > overdue and node:exec(request).code == 3 then
-            return false, "the master process of Postfix is dead"
+        local checksum
+        if smtp.status == "ok" and smtp.seen_for > overdue then
+            local result = node:exec(request)
+            if result.code == 3 then
+                return false, "the master process of Postfix is dead"
+            end
+            checksum = 1 + tonumber(result.out:match "^%d+" or result.code) % 1000000
         end
-        return true, "no sign of a dead master process"
+        return true, "no sign of a dead master process", checksum
     end }
 end
 

@@ -23,7 +23,8 @@ local RECORDED = { "kind", "name", "sim_name", "start", "stop", "kill", "status"
     "stops_first", "start_grace", "status_is_proof", "unit", "disk" }
 
 -- The fields of a probe that do not change what it tests.
-local NOT_HASHED = tables.to_set { "every", "fall", "rise", "on", "tripwire", "per_server", "role", "tests" }
+local NOT_HASHED = tables.to_set { "every", "quiet_every", "fall", "rise", "on", "tripwire", "per_server", "role",
+    "tests" }
 
 ---@class StartRecord
 ---@field old table<Node, OldResources>  only for nodes whose resources differ from the current configuration

@@ -240,6 +240,9 @@ function probe.ping(spec) end
 ---@field host? string      the host to probe (default: the node's address)
 ---@field tripwire? boolean  keep an idle connection to the active node; when it closes, probe at once and
 ---   every 2 ms, until one success or `fall` failures (default: false)
+---@field quiet_every? Duration  a longer interval, for as long as all probes and resources of the node and of the active
+---   node work. A new `value` of another probe of the service also runs this probe (default: 0, none)
+---@field recipient? string  SMTP only: the address for RCPT TO. A name without a domain gets the probed host's address
 
 --- Returns an SMTP probe: banner and EHLO. Without TLS it also checks that the server has room for mail, but sends
 --- none.
@@ -648,6 +651,7 @@ function ssh(request) end
 
 ---@class MailRequest
 ---@field proto "smtp"|"imap"|"pop3"
+---@field recipient? string  the address for RCPT TO. If the request passes, `out` is the server's reply
 ---@field host string
 ---@field port? integer
 ---@field tls? "none"|"starttls"|"tls"  the encryption (default: "none")

@@ -197,7 +197,7 @@ end)
 
 test("postfix: the heartbeat is enabled only with a fence", function()
     local _, policy = postfix { fence = "hook" }
-    equal({ policy.probes.alive.kind, policy.probes.alive.every, policy.probes.alive.on }, { "ping", 0.1, "active" })
+    equal({ policy.probes.alive.kind, policy.probes.alive.every, policy.probes.alive.on }, { "ping", 1.5, "active" })
     _, policy = postfix {}
     equal(policy.probes.alive, nil)
     _, policy = postfix { fence = "hook", heartbeat = 0 }

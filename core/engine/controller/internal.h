@@ -3,6 +3,7 @@
  *   controller.c      creation, reload, commands, and the dispatch of events to the group
  *   schedule.c        schedules probes and status checks
  *   observation.c     reports their results
+ *   quiet.c           skips runs of a probe while nothing suggests a fault
  *   tripwire.c        detects immediately that the active node's service has ended
  *   witness.c         repeats a timed-out probe from the nodes
  *   evaluate.c        evaluates the policy: health, remediations and moves
@@ -62,6 +63,7 @@ struct schedule_slot {
     uint64_t wire;    /* id of the request that watches for the service's exit; 0: none */
     int64_t wire_ms;  /* when the watch for the service's exit was last started */
     bool wire_failed; /* the watch for the service's exit could not start, which was logged */
+    double value;     /* the last value other than 0 that the probe has measured */
     bool kept;        /* a status check result has been journaled */
     enum group_outcome journaled_outcome;
 };
@@ -173,6 +175,7 @@ struct ready {
     int64_t requested_ms;     /* when `baton preflight` last had all checks run */
     struct readiness *checks; /* NULL: readiness checks are disabled */
     int64_t every_ms, drilled_ms;
+    int hurried; /* number of checks that are still to run at the pace of the first round */
     readiness_fact_fn *fact;
     void *fact_arg;
     bool certificates;
@@ -302,6 +305,12 @@ void schedule_alert_expiry(struct controller *c, int node, int probe);
 /* observation.c: also starts the next status check, if one was requested in the meantime. */
 void observation_report_status(struct schedule_slot *slot, const struct policy_result *result);
 
+/* quiet.c */
+bool quiet_skips_run(const struct schedule_slot *slot);
+/* Runs a node's quiet probes now, and the readiness checks soon, if a passing probe of its service
+ * has measured a new value. */
+void quiet_track_value(struct schedule_slot *slot, double value);
+
 /* tripwire.c: watches for the service's exit only while the probe passes on the active node. */
 void tripwire_update(struct schedule_slot *slot, enum group_outcome seen);
 
@@ -347,6 +356,8 @@ void fencing_token_stop_checks(struct controller *c);
 /* readiness_loop.c: readiness_loop_start is called after each policy load, also on reload. */
 void readiness_loop_init(struct controller *c, const struct controller_setup *setup);
 void readiness_loop_start(struct controller *c);
+/* Runs the next round of checks quickly, because the configuration of a server may have changed. */
+void readiness_loop_hurry(struct controller *c);
 void readiness_loop_stop(struct controller *c);
 void readiness_loop_handle_record(struct controller *c, const struct group_record *record);
 

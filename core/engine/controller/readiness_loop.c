@@ -149,7 +149,7 @@ static int64_t check_interval_ms(const struct controller *c)
 {
     int64_t pause = c->ready.every_ms / readiness_count(c->ready.checks);
 
-    if (!c->ready.reported) {
+    if (!c->ready.reported || c->ready.hurried > 0) {
         return pause < READY_FIRST_MS ? pause : READY_FIRST_MS;
     }
     return pause > READY_LEAST_MS ? pause : READY_LEAST_MS;
@@ -177,6 +177,20 @@ static void on_check_timer(void *arg, uint64_t request, const struct world_resul
         readiness_run_check(ready->checks, ready->next);
     }
     ready->next = (ready->next + 1) % readiness_count(ready->checks);
+    if (ready->hurried > 0) {
+        ready->hurried--;
+    }
+}
+
+void readiness_loop_hurry(struct controller *c)
+{
+    if (c->ready.checks == NULL) {
+        return;
+    }
+    if (c->ready.reported && c->ready.hurried == 0 && c->ready.unconfirmed < 0) {
+        arm_timer(c, READY_WAIT_MS);
+    }
+    c->ready.hurried = readiness_count(c->ready.checks);
 }
 
 /* Returns true if the check's node is healthy, and recovered or became reachable after the check.

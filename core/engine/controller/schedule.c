@@ -103,6 +103,9 @@ static void report_probe(
         observation.detail = "as the scenario says";
     }
     tripwire_update(slot, outcome);
+    if (outcome == GROUP_OK) {
+        quiet_track_value(slot, value);
+    }
     if (is_first_failure && rules->role == GROUP_ROLE_HEARTBEAT) {
         run_other_probes(slot);
     }
@@ -434,7 +437,7 @@ static void on_probe_timer(void *arg, uint64_t request, const struct world_resul
         return;
     }
     schedule_next_run(slot);
-    if (!slot->busy && !is_probe_inactive(slot) &&
+    if (!slot->busy && !is_probe_inactive(slot) && !quiet_skips_run(slot) &&
         world_now_ms(slot->controller->world) >= slot->resume_ms) {
         start_probe(slot, true);
     }

@@ -251,8 +251,8 @@ static void record_effect(lua_State *L, const struct policy *policy, int action)
 /* Converts the durations with which the library calculates to seconds. [-0, +0] MAY_THROW */
 static void convert_durations(lua_State *L, int index)
 {
-    static const char *const keys[] = {
-        "every", "timeout", "response_timeout", "max_skew", "deadline"};
+    static const char *const keys[] = {"every",    "quiet_every", "timeout", "response_timeout",
+                                       "max_skew", "deadline"};
 
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
         push_seconds(L, index, keys[i]);

@@ -84,6 +84,8 @@ struct policy_limits {
 
 struct policy_probe {
     int64_t every_ms, timeout_ms;
+    /* The interval while nothing suggests a fault; 0: always `every_ms`. */
+    int64_t quiet_every_ms;
     bool scripted;      /* the probe runs a Lua function; otherwise `request` is sent as it is */
     bool warn_only;     /* a failure does not make the node unhealthy */
     int warning_code;   /* an exit code that passes with a warning; 0: none */

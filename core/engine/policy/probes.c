@@ -205,6 +205,7 @@ static void read_probe(lua_State *L, int index, const char *name, int probe)
     }
     lua_pop(L, 1);
     into->every_ms = table_get_duration_ms(L, index, "every", is_frequent ? 0.1 : 2, 0.01);
+    into->quiet_every_ms = table_get_duration_ms(L, index, "quiet_every", 0, 0);
     into->timeout_ms = table_get_duration_ms(
         L, index, "timeout", is_frequent ? (double)into->every_ms / 2000 : 1, 0.005);
     into->floating = table_get_choice(L, index, "via", via, 0) == 1;

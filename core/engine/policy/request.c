@@ -176,6 +176,7 @@ static void read_mail_request(lua_State *L, int index, struct world_request *req
     request->u.mail.host = get_required_string(L, index, "host", "mail");
     request->u.mail.port = (int)get_integer_field(
         L, index, "port", ports[request->u.mail.proto][request->u.mail.tls], 1, 65535);
+    request->u.mail.recipient = get_string_field(L, index, "recipient", NULL);
     request->u.mail.verify = get_boolean_field(L, index, "verify", false);
     request->u.mail.ca_file = get_string_field(L, index, "ca_file", NULL);
 }

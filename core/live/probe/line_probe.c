@@ -18,6 +18,7 @@
 #include <sys/socket.h>
 
 #define LINE_MAX_BYTES    512  /* RFC 5321, 4.5.3.1.5 */
+#define ADDRESS_MAX_BYTES 254  /* RFC 5321, 4.5.3.1.3 */
 #define REPLIES_MAX_BYTES 8192 /* maximum total size of all replies */
 
 /* IMAP and POP3 reject a client without a reply code (RFC 9051 7.1.5, RFC 1939 3). Such a rejection
@@ -36,7 +37,7 @@ enum step_kind {
 struct step {
     enum step_kind step_kind;
     const char *what;   /* start of the failure message, such as "EHLO answered" */
-    const char *send;   /* command, or NULL; a trailing space appends the HELO name */
+    const char *send;   /* command, or NULL; "%" is the HELO name or the recipient */
     const char *expect; /* expected reply; NULL to use the request's own */
     int next;           /* index of the protocol step after the expected reply; 0: none */
     const char *other;  /* alternative reply that leads to step `other_next`, or NULL */
@@ -49,17 +50,16 @@ static const struct step tcp_steps[] = {{REQUIRED, "banner", NULL, NULL, 0, NULL
 
 static const struct step smtp_steps[] = {
     [0] = {REQUIRED, "banner", NULL, "220", 1, NULL, 0, NULL},
-    [1] = {REQUIRED, "EHLO answered", "EHLO ", "250", 3, "5", 2, NULL}, /* RFC 5321, 3.2 */
-    [2] = {REQUIRED, "HELO answered", "HELO ", "250", 3, NULL, 0, NULL},
+    [1] = {REQUIRED, "EHLO answered", "EHLO %", "250", 3, "5", 2, NULL}, /* RFC 5321, 3.2 */
+    [2] = {REQUIRED, "HELO answered", "HELO %", "250", 3, NULL, 0, NULL},
     [3] = {STORAGE_CHECK, NULL, "MAIL FROM:<>", "250", 4, "", 6, NULL},
-    [4] = {STORAGE_CHECK, NULL, "RCPT TO:<postmaster>", "", 5, NULL, 0, NULL},
+    [4] = {STORAGE_CHECK, NULL, "RCPT TO:<%>", "", 5, NULL, 0, NULL},
     [5] = {CLOSING, NULL, "RSET", "", 6, NULL, 0, NULL},
     [6] = {CLOSING, NULL, "QUIT", "", 0, NULL, 0, NULL},
     /* Sends the SMTP commands of steps 3 to 6 at once, if the server supports pipelining (RFC
      * 2920). */
     [7] =
-        {STORAGE_CHECK, NULL, "MAIL FROM:<>\r\nRCPT TO:<postmaster>\r\nRSET\r\nQUIT", "", 8, NULL,
-         0, NULL},
+        {STORAGE_CHECK, NULL, "MAIL FROM:<>\r\nRCPT TO:<%>\r\nRSET\r\nQUIT", "", 8, NULL, 0, NULL},
     [8] = {STORAGE_CHECK, NULL, NULL, "", 9, NULL, 0, NULL},
     [9] = {CLOSING, NULL, NULL, "", 10, NULL, 0, NULL},
     [10] = {CLOSING, NULL, NULL, "", 0, NULL, 0, NULL},
@@ -109,6 +109,7 @@ struct probe {
     int64_t latency_us;          /* time until the last required reply */
     char banner[LINE_MAX_BYTES]; /* first line received */
     char last[LINE_MAX_BYTES];   /* last reply line before the logout commands */
+    char recipient[ADDRESS_MAX_BYTES + 1];
     size_t line_len;
     char line[LINE_MAX_BYTES]; /* line being received */
 };
@@ -149,10 +150,18 @@ static int parse_reply_code(const char *line)
 }
 
 /* Returns true if the server is out of storage or can't accept mail now (RFC 5321 4.2.3, RFC 3463
- * X.3). Greylisting, a demand for a login and an unknown recipient do not count. */
+ * X.3). Greylisting, a demand for a login, a full mailbox and an unknown recipient do not count. */
 static bool is_storage_error(const struct probe *probe)
 {
-    return probe->code == 452 || (probe->code >= 0 && strncmp(probe->last + 3, " 4.3.", 5) == 0);
+    const char *reply = probe->last;
+    bool is_greylisted =
+        strcasestr(reply, "greylist") != NULL || strcasestr(reply, "graylist") != NULL;
+
+    /* Postfix's postscreen greylists with 450 4.3.2. */
+    if (probe->code < 0 || is_greylisted || begins_with_any(reply, "450 4.3.2|452 4.2.|452 4.7.")) {
+        return false;
+    }
+    return probe->code == 452 || begins_with_any(reply + 3, " 4.3.");
 }
 
 /* Returns true if the banner reports a connection limit, or a policy against this client (RFC 3463,
@@ -194,6 +203,8 @@ static void report_success(struct probe *probe)
         .code = probe->code,
         .latency_us = probe->latency_us,
         .detail = probe->banner,
+        .out = probe->last,
+        .out_len = strlen(probe->last),
     };
 
     live_request_end(&probe->head, &result);
@@ -253,13 +264,27 @@ static const char *format_helo_name(const struct probe *probe)
     return name;
 }
 
+/* Writes a step's command with its argument, and returns the length. */
+static size_t format_command(
+    const struct probe *probe, const struct step *step, char text[LINE_MAX_BYTES])
+{
+    const char *mark = strchr(step->send, '%'), *argument;
+
+    if (mark == NULL) {
+        return (size_t)snprintf(text, LINE_MAX_BYTES, "%s\r\n", step->send);
+    }
+    argument = step->step_kind == STORAGE_CHECK ? probe->recipient : format_helo_name(probe);
+    return (size_t)snprintf(
+        text, LINE_MAX_BYTES, "%.*s%s%s\r\n", (int)(mark - step->send), step->send, argument,
+        mark + 1);
+}
+
 /* Sends a step's command, which fits into the socket buffer but may take several writes. */
 static void send_command(struct probe *probe, int number)
 {
     const struct step *step = &probe->steps[number];
-    char text[96], *at = text, *end = stpcpy(text, step->send);
-    size_t left =
-        (size_t)(stpcpy(stpcpy(end, end[-1] == ' ' ? format_helo_name(probe) : ""), "\r\n") - text);
+    char text[LINE_MAX_BYTES], *at = text;
+    size_t left = format_command(probe, step, text);
 
     if (probe->step->step_kind == REQUIRED) {
         probe->latency_us = live_uptime_us() - probe->head.began_us;
@@ -514,6 +539,14 @@ static bool start_tls(
 
 /* ---- The request ------------------------------------------------------------------------ */
 
+static bool set_recipient(struct probe *probe, const char *wanted)
+{
+    const char *recipient = wanted != NULL ? wanted : "postmaster";
+
+    snprintf(probe->recipient, sizeof probe->recipient, "%s", recipient);
+    return strlen(recipient) <= ADDRESS_MAX_BYTES && strpbrk(recipient, "<> \r\n") == NULL;
+}
+
 static bool probe_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
@@ -529,6 +562,10 @@ static bool probe_start(
         port > 65535) {
         snprintf(
             why, why_size, "the probe's host is missing or invalid, or port %d is invalid", port);
+        return false;
+    }
+    if (mail && !set_recipient(probe, wanted->u.mail.recipient)) {
+        snprintf(why, why_size, "the probe's recipient is not a mail address");
         return false;
     }
     if (mail && wanted->u.mail.tls != WORLD_PLAIN) {

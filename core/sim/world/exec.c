@@ -375,6 +375,19 @@ static bool is_resource_working(struct sim *sim, int node, const char *name)
     return yes;
 }
 
+/* A simulated hang is a SIGSTOP, as in the lab. */
+static bool is_resource_suspended(const struct sim *sim, int node, const char *name)
+{
+    const struct sim_node *at = &sim->node[node];
+
+    for (int i = 0; i < at->n_resources; i++) {
+        if (at->resource[i].hung && model_resource_matches(name, at->resource[i].name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Simulates a ping of the gateway. Returns true if the reply arrives before the deadline. */
 static bool ping_gateway(struct sim *sim, struct event *event)
 {
@@ -510,6 +523,11 @@ static void evaluate_query(struct sim *sim, struct event *event)
     } else if (event->node != GROUP_NOBODY && strcmp(verb, "works") == 0) {
         yes = is_resource_working(sim, event->node, resource);
         event->code = 1;
+    } else if (event->node != GROUP_NOBODY && strcmp(verb, "awake") == 0) {
+        bool is_up = is_resource_up(sim, event->node, resource);
+
+        yes = is_up && !is_resource_suspended(sim, event->node, resource);
+        event->code = is_up ? 4 : 3; /* as in postfix/master.sh */
     } else if (event->node != GROUP_NOBODY) {
         yes = is_resource_up(sim, event->node, resource);
         event->code = 3; /* LSB exit code for "not running" */

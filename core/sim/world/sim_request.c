@@ -108,7 +108,9 @@ static void start_port_probe(
                          ? END_BROKEN
                          : END_ANSWERED;
         if (event->end == END_BROKEN) {
-            event->code = 452;
+            const struct sim_node *at = &sim->node[place - SIM_NODE];
+
+            event->code = at->disk_full || at->disk_hangs ? 452 : 451;
         }
         if (slow) { /* the service has accepted the connection, so the longer timeout applies */
             delay_ms += SIM_SLOW_SERVICE_MS;

@@ -74,7 +74,8 @@ static const char *format_detail(
     case END_REFUSED:
         return "connection refused";
     case END_BROKEN:
-        return "takes no mail: \"452 4.3.1 Insufficient system storage\"";
+        return event->code == 451 ? "takes no mail: \"451 4.3.0 Temporary lookup failure\""
+                                  : "takes no mail: \"452 4.3.1 Insufficient system storage\"";
     case END_CLOSED:
         return "the other end closed the connection";
     case END_VETO:

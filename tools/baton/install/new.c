@@ -211,7 +211,8 @@ int new_report_checks(struct wizard *wizard, const json_t *checks)
     static const char *const by_set_up[] = {
         "failover-config", "failover-same", "paths", "ports", "iis", "probes", NULL};
     static const char *const warnings[] = {"announced",     "source-address", "clock",
-                                           "same-software", "same-settings",  NULL};
+                                           "same-software", "same-postfix",   "same-dovecot",
+                                           "same-users",    "same-settings",  NULL};
     const json_t *check;
     int failed = 0;
     size_t i;

@@ -170,7 +170,7 @@ end
 
 -- Errors at run time -------------------------------------------------------------------------------------------------
 
-local PUBLIC_MODULES = "address commands dovecot drbd health iis json nlb ocf postfix powershell "
+local PUBLIC_MODULES = "address commands dovecot drbd health iis json mail_checks nlb ocf postfix powershell "
     .. "remediation resource settings smartermail systemd windows "
 
 local UNAVAILABLE = { -- explanations of globals that policies don't have

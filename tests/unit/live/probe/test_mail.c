@@ -190,6 +190,9 @@ static const struct envelope {
      "takes no mail: \"451 4.3.0"},
     {"530 5.7.0 Log in first\r\n", NULL, WORLD_OK, "220 mail.test ESMTP"},
     {"250 Ok\r\n", "450 4.2.0 Greylisted\r\n", WORLD_OK, "220 mail.test ESMTP"},
+    {"250 Ok\r\n", "451 4.3.0 Greylisting in action\r\n", WORLD_OK, "220 mail.test ESMTP"},
+    {"250 Ok\r\n", "450 4.3.2 Service currently unavailable\r\n", WORLD_OK, "220 mail.test ESMTP"},
+    {"250 Ok\r\n", "452 4.2.2 Mailbox is full\r\n", WORLD_OK, "220 mail.test ESMTP"},
     {"250 Ok\r\n", "550 5.1.1 User unknown\r\n", WORLD_OK, "220 mail.test ESMTP"},
 };
 

@@ -1,0 +1,94 @@
+--- Checks that mail would work on each server with Postfix and Dovecot. Like all checks, they never prevent a failover.
+
+local assembled    = require "assembled"
+local inventory    = require "inventory"
+local mail_address = require "mail_address"
+local remote       = require "remote"
+
+local mail_checks = {}
+
+local COMMON    = script_file "mail/common.sh" .. "\n"
+local NAMES     = script_file "mail/names.sh"
+local POSTFIX   = script_file "mail/postfix.sh"
+local DOVECOT   = script_file "mail/dovecot.sh"
+local USERS     = script_file "mail/users.sh"
+local MAILBOXES = script_file "mail/mailboxes.sh"
+local RECIPIENT = script_file "mail/recipient.sh"
+
+local function check_mailboxes(prefix, node)
+    local result = node:exec { command = remote.shell(prefix .. MAILBOXES, group.share), timeout = 25 }
+    if not result.ok then
+        return remote.to_unknown(result)
+    end
+    local setting, path = ("\n" .. result.out):match "\nlocal\t([^\t]+)\t([^\n]+)"
+    if setting then
+        return false, ("%s keeps mail in %s, which is not on the share %s"):format(setting, path, group.share),
+            ("on %s: move the mail to %s, and change that setting; see baton-floating-ip(7)")
+                :format(node.name, group.share)
+    elseif result.out == "" then
+        return true, "not checked: the configuration files name no directory"
+    end
+    return true, "in " .. group.share
+end
+
+-- Returns a mailbox that the active node has, or nil.
+local function find_recipient(prefix)
+    local result = assembled.find_active_node():exec { command = remote.shell(prefix .. RECIPIENT), timeout = 20 }
+    return result.out:match "^%S+@%S+"
+end
+
+-- Returns true if the reply is about the recipient or its domain. Others are about the controller as a sender.
+local function is_unknown_recipient(reply)
+    return reply:find "^%d+ [45]%.1%.[16] " ~= nil or reply:find "Relay access denied" ~= nil
+end
+
+local function check_recipient(prefix, options, node)
+    local recipient = mail_address.complete(options.recipient or find_recipient(prefix), node.address)
+    if not recipient then
+        return true, "not tried: name a mailbox in the setting recipient"
+    end
+    local result = mail { proto = "smtp", host = node.address, port = options.port, recipient = recipient,
+        timeout = 5, response_timeout = 30 }
+    local advice = ("on %s: see the mail log, and correct the table or the account; or set another recipient")
+        :format(node.name)
+    if result.failed and (result.code or 0) >= 400 then
+        return false, ("%s: %s"):format(recipient, result.detail), advice
+    elseif not result.ok then -- A cold standby does not answer. For other nodes, the probes report that.
+        return true, "not tried: " .. result.detail
+    elseif is_unknown_recipient(result.out) then
+        return false, ("%s is refused: %s"):format(recipient, result.out), advice
+    elseif result.out:find "^[45]" then
+        return true, ("%s is not confirmed, since the controller may not send: %s"):format(recipient, result.out)
+    end
+    return true, recipient .. " is accepted"
+end
+
+--- Returns the checks for a policy's `checks`: same-postfix, same-dovecot, same-users, recipient and mailboxes.
+---@param options { postfix_config?: string, dovecot_config?: string, port?: integer, recipient?: string }  port: that
+---   of SMTP. recipient: by default a mailbox from the active node's tables
+---@return Check[]
+function mail_checks.make(options)
+    local prefix = ("postfix_config=%s dovecot_config=%s\n%s"):format(
+        remote.quote(options.postfix_config or "/etc/postfix"),
+        remote.quote(options.dovecot_config or "/etc/dovecot/dovecot.conf"), COMMON)
+    local checks = {
+        inventory.make_check { name = "same-postfix", title = "Postfix is configured as on the active node",
+            script = prefix .. POSTFIX, names = prefix .. NAMES,
+            advice = "make the change on all servers, run postmap or newaliases for a table, and reload Postfix" },
+        inventory.make_check { name = "same-dovecot", title = "Dovecot is configured as on the active node",
+            script = prefix .. DOVECOT, names = prefix .. NAMES,
+            advice = "compare doveconf -n on the servers, or copy the file, and reload Dovecot" },
+        inventory.make_check { name = "same-users", title = "the mail accounts are as on the active node",
+            script = prefix .. USERS,
+            advice = "give each user the same UID, GID, home and password on all servers: useradd -u UID NAME" },
+        check { name = "recipient", title = "a real recipient is not refused", timeout = 90,
+            run = function(node) return check_recipient(prefix, options, node) end },
+    }
+    if group.share then
+        table.insert(checks, check { name = "mailboxes", title = "the mailboxes are on the share",
+            run = function(node) return check_mailboxes(prefix, node) end })
+    end
+    return checks
+end
+
+return mail_checks

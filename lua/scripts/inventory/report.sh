@@ -1,0 +1,50 @@
+# shellcheck shell=sh
+# Follows a script that defines list_entries, which gets $4 … and prints lines of TOPIC, KEY and VALUE with tabs between.
+# Values may be secret, and a table may be huge. So this prints lines of a name, a tab and a checksum, for one level:
+#   $2 is empty    each topic
+#   $3 is empty    each of the 251 buckets of the topic $2
+#   otherwise      each key in the buckets $3 of that topic
+# $1 lists the servers' own names and addresses, the longest first. They all count as the same word.
+export LC_ALL=C OWN_NAMES="$1" TOPIC="$2" BUCKETS="$3"
+shift 3
+
+mask_names() {
+    awk 'function mask(text, name,    done, at, around) {
+            while ((at = index(text, name)) > 0) {
+                done = done substr(text, 1, at - 1)
+                text = substr(text, at + length(name))
+                around = substr(done, length(done), 1) substr(text, 1, 1)
+                done = done (around ~ /[A-Za-z0-9]/ ? name : "<HOST>")
+            }
+            return done text
+        }
+        BEGIN { count = split(ENVIRON["OWN_NAMES"], names, " ") }
+        { for (i = 1; i <= count; i++) $0 = mask($0, names[i]); print }'
+}
+
+# Puts the name that each line has at the requested level before the line.
+name_lines() {
+    awk -F '\t' 'function find_bucket(key,    i, sum) {
+            for (i = length(key); i > 0; i--) sum = (sum * 31 + code[substr(key, i, 1)]) % 251
+            return sum + 0
+        }
+        BEGIN { for (i = 1; i < 256; i++) code[sprintf("%c", i)] = i }
+        ENVIRON["TOPIC"] == "" { print; next }
+        ENVIRON["TOPIC"] != $1 { next }
+        ENVIRON["BUCKETS"] == "" { print find_bucket($2) "\t" $0; next }
+        index(" " ENVIRON["BUCKETS"] " ", " " find_bucket($2) " ") { print $2 "\t" $0 }'
+}
+
+# The modulus is a prime that keeps each product exact in awk's floating point.
+sum_lines() {
+    awk -F '\t' 'BEGIN { for (i = 1; i < 256; i++) code[sprintf("%c", i)] = i }
+        {
+            sum = sums[$1]
+            for (i = length($0); i > 0; i--) sum = (sum * 257 + code[substr($0, i, 1)]) % 1099511627689
+            sums[$1] = sum
+        }
+        END { for (name in sums) printf "%s\t%.0f\n", name, sums[name] }'
+}
+
+entries=$(list_entries "$@") || exit
+printf '%s\n' "$entries" | grep -a . | mask_names | name_lines | sort -u | sum_lines

@@ -1,0 +1,101 @@
+# shellcheck shell=sh
+# Reads the effective configuration of Postfix and Dovecot, which need not run.
+# shellcheck disable=SC2154  # mail_checks.lua sets $postfix_config and $dovecot_config
+PATH=$PATH:/usr/sbin:/usr/local/sbin
+set -f
+
+run_postconf() { postconf -c "$postfix_config" "$@" 2>/dev/null; }
+read_setting() { run_postconf -xh "$1"; }
+
+require_postfix() {
+    run_postconf -n >/dev/null && return
+    echo "Postfix's configuration is missing or invalid; run postconf -n" >&2
+    exit 3
+}
+
+# read_text FILE: prints the lines that are neither empty nor comments.
+read_text() { [ ! -f "$1" ] || grep -av '^[[:space:]]*\(#\|$\)' "$1"; }
+
+# list_words SETTING: prints the items of a list, which may be in files.
+list_words() {
+    for word in $(read_setting "$1" | tr , ' '); do
+        case $word in
+        /*) read_text "$word" | tr -s ', \t' '\n' ;;
+        *) printf '%s\n' "$word" ;;
+        esac
+    done
+}
+
+# dump_table TYPE:PATH: prints the keys and values that Postfix sees. Fails for a missing table, which postmap would log.
+dump_table() {
+    case $1 in
+    hash:* | btree:*) suffix=.db ;;
+    lmdb:* | cdb:*) suffix=.${1%%:*} ;;
+    texthash:*) suffix='' ;;
+    *) return 1 ;;
+    esac
+    [ -f "${1#*:}$suffix" ] && postmap -c "$postfix_config" -s "$1" 2>/dev/null
+}
+
+# Prints the address and the path of each virtual mailbox in a table that can be listed.
+list_virtual_mailboxes() {
+    for table in $(list_words virtual_mailbox_maps); do
+        case $table in
+        *@*=*) printf '%s\n' "${table#inline:}" | tr -d '{}' | tr '=' '\t' ;;
+        *) dump_table "${table#proxy:}" ;;
+        esac
+    done
+}
+
+# Prints the domains of the system's users, without the names of the server itself.
+list_local_domains() {
+    host=$(uname -n)
+    list_words mydestination | grep -vxF "$(read_setting myhostname)" | grep -Ev "^(localhost|${host%%.*})(\.|$)"
+}
+
+# Returns true if Postfix takes mail for the system's users, other than root's mail on a server with virtual domains.
+has_local_users() {
+    [ -z "$(list_local_domains)" ] || return 0
+    [ -n "$(read_setting mydestination)" ] && [ -z "$(read_setting virtual_mailbox_domains)" ]
+}
+
+list_people() { awk -F: '$3 >= 1000 && $3 != 65534' /etc/passwd; }
+
+# Sets $dovecot to lines of a setting, a tab and the value. A setting has its sections before it: "userdb/driver".
+read_dovecot() {
+    if ! dovecot=$(doveconf -c "$dovecot_config" -nP 2>/dev/null); then
+        echo "Dovecot's configuration is missing or invalid; run doveconf -n" >&2
+        exit 3
+    fi
+    dovecot=$(printf '%s\n' "$dovecot" | awk 'BEGIN { depth = 0 }
+        { sub(/^ +/, "") }
+        /^#/ { next }
+        /^[^ ]+ =/ { print path[depth] $1 "\t" substr($0, length($1) + 4); next }
+        / [{]$/ {
+            name = path[depth] substr($0, 1, length($0) - 2)
+            if (++seen[name] > 1) name = name " " seen[name]
+            path[++depth] = name "/"
+            print name "\t"
+        }
+        /^[}]/ { depth-- }')
+}
+
+# get_dovecot PATTERN: prints the values of the matching settings.
+get_dovecot() { printf '%s\n' "$dovecot" | awk -F '\t' -v pattern="^($1)\$" '$1 ~ pattern { print $2 }'; }
+
+has_system_logins() { printf '%s\n' "$dovecot" | grep -Eq '^userdb( passwd[[:space:]]|.*/driver.passwd$)'; }
+
+# Prints the files of Dovecot's user databases. A variable in a path, such as the domain, matches any name.
+list_user_files() {
+    for pattern in $(get_dovecot '.*(passdb|userdb).*/args|.*passwd_file_path' | sed -E 's/%([{][^}]*[}]|[A-Z0-9.]*[a-z])/*/g'); do
+        case $pattern in
+        /*)
+            # shellcheck disable=SC2086  # expands the pattern
+            (set +f && printf '%s\n' $pattern)
+            ;;
+        esac
+    done | sort -u
+}
+
+# list_content FILE: prints the entries for a file whose lines must not be named, and whose order counts.
+list_content() { read_text "$1" | awk -v topic="$1" '{ print topic "\tthe content\t" NR " " $0 }'; }

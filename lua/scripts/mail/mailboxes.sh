@@ -1,0 +1,92 @@
+# shellcheck shell=sh
+# shellcheck disable=SC2154,SC2088  # follows common.sh; ~ is Dovecot's
+# Prints "shared" or "local", the setting and the directory, with tabs between, for the places where Postfix and Dovecot
+# keep mail. $1 is the share.
+share=$(realpath -m -- "$1")
+HOMES_MAX=200
+
+# A directory is also shared if the share, or another export, is mounted on it.
+is_shared() { # PATH
+    place=$(realpath -m -- "$1")
+    case $place/ in "$share"/*) return 0 ;; esac
+    while [ ! -e "$place" ]; do
+        place=$(dirname "$place")
+    done
+    case $(stat -f -c %T "$place") in nfs* | cifs | smb*) return 0 ;; esac
+    mountpoint -q "$share" && [ "$(stat -c %d "$place")" = "$(stat -c %d "$share")" ] &&
+        [ "$(findmnt -no TARGET -T "$place" | tail -n 1)" != / ]
+}
+
+print_place() { # SETTING PATH
+    if is_shared "${2%%%*}"; then
+        printf 'shared\t%s\t%s\n' "$1" "$2"
+    else
+        printf 'local\t%s\t%s\n' "$1" "$2"
+    fi
+}
+
+# print_homes SETTING SUFFIX: for the system's users. An administrator who has no mailbox may have a local home.
+print_homes() {
+    homes=$(list_people | cut -d: -f6 | head -n $HOMES_MAX)
+    has_mailbox=false
+    for home in $homes; do
+        if [ -e "$home/$2" ] || is_shared "$home"; then
+            has_mailbox=true
+            print_place "$1" "$home/$2"
+        fi
+    done
+    if [ -n "$homes" ] && ! $has_mailbox; then
+        print_place "$1" "$home/$2"
+    fi
+}
+
+list_virtual_homes() {
+    get_dovecot 'mail_home|userdb.*/home'
+    get_dovecot 'userdb.*' | tr ' ' '\n' | sed -n 's/^home=//p'
+    if ! get_dovecot 'userdb.*/override_fields' | grep -q home=; then
+        for file in $(list_user_files); do
+            read_text "$file" | cut -s -d: -f6
+        done
+    fi
+}
+
+print_dovecot_place() { # PATH
+    setting="Dovecot's mail location"
+    case $1 in
+    /*) print_place "$setting" "$1" ;;
+    '~' | '~/'*)
+        suffix=$(echo "$1" | cut -c3-)
+        homes=$(list_virtual_homes | grep ^/ | head -n $HOMES_MAX)
+        for home in $homes; do
+            print_place "$setting" "$home/$suffix"
+        done
+        if [ -z "$homes" ] && has_system_logins && has_local_users; then
+            print_homes "$setting" "$suffix"
+        fi
+        ;;
+    esac
+}
+
+uses_agent() { [ "$(read_setting "$1_transport" | cut -d: -f1)" = "$1" ]; } # local|virtual
+
+require_postfix
+read_dovecot
+base=$(read_setting virtual_mailbox_base)
+if [ -n "$base" ] && uses_agent virtual; then
+    mailboxes=$(list_virtual_mailboxes | cut -f2 | head -n $HOMES_MAX)
+    for mailbox in ${mailboxes:-.}; do
+        print_place "Postfix's virtual_mailbox_base" "$base/$mailbox"
+    done
+fi
+if has_local_users && uses_agent local && [ -z "$(read_setting mailbox_transport)$(read_setting mailbox_command)" ]; then
+    if [ -n "$(read_setting home_mailbox)" ]; then
+        print_homes "Postfix's home_mailbox" "$(read_setting home_mailbox)"
+    else
+        print_place "Postfix's mail_spool_directory" "$(read_setting mail_spool_directory)"
+    fi
+fi
+# Indexes may be local.
+for path in $(get_dovecot 'mail_location|namespace inbox/location|mail_path|mail_inbox_path' | tr : '\n' |
+    sed -E 's/^(INBOX|ALT)=//; s/^%(h|[{]home[}])/~/'); do
+    print_dovecot_place "$path"
+done

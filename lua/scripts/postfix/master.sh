@@ -1,0 +1,14 @@
+# shellcheck shell=sh
+# Exits with 3 if the master process of the Postfix with the configuration directory $1 is dead, and with 4 if it is
+# suspended. Otherwise prints a number that changes when a file in $1 does, and at a reload, which replaces qmgr.
+# Postfix logs nothing of this.
+queue=$(postconf -c "$1" -h queue_directory 2>/dev/null) || exit 9
+read -r pid <"$queue/pid/master.pid" || exit 9
+[ -r /proc/1/stat ] || exit 9
+read -r _ _ state _ <"/proc/$pid/stat" || exit 3
+[ "$state" != Z ] || exit 3
+[ "$state" != T ] || exit 4
+{
+    pgrep -P "$pid" -x qmgr
+    stat -c %y "$1" "$1"/*
+} 2>/dev/null | cksum

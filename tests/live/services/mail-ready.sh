@@ -1,0 +1,68 @@
+#!/bin/bash
+# The mail policy at its default settings: its probes are quiet, it names what differs between the servers, and a fault
+# that a restart would not cure causes none.
+# shellcheck source=tests/lab/lab
+. "$(dirname "$0")/../../lab/lab"
+lab_enter systemd "$@"
+lab_up mail
+
+set_postfix() { lab_on "$1" postconf -e "${@:2}" && lab_on "$1" postfix reload; }
+preflight() {
+    lab_baton preflight "$LAB_GROUP" --config "$LAB_DIR/controller/baton.xml" --json >"$LAB_DIR/preflight"
+    failures
+}
+failures() { jq -r '.. | objects | select(.outcome? and .outcome != "ok") | "\(.name): \(.detail)"' "$LAB_DIR/preflight"; }
+names() { failures | grep -E "$1"; }
+
+add_tables() {
+    lab_on "$1" sh -ec "cd /etc/postfix
+        echo 'info@baton.test post@baton.test' >virtual; echo 'relay.test me:s3cret' >logins; echo 'root: post' >aliases
+        postmap virtual logins; postalias aliases
+        echo 'anna:{PLAIN}s3cret' >/etc/dovecot/users; mkdir /etc/site; echo a >/etc/site/key" || return
+    if [[ $(dovecot --version) == 2.3* ]]; then
+        printf 'passdb {\n driver = passwd-file\n args = /etc/dovecot/users\n}\n'
+    else
+        printf 'passdb passwd-file {\n passwd_file_path = /etc/dovecot/users\n}\n'
+    fi >>"$(lab_disk "$1")/etc/dovecot/dovecot.conf"
+    set_postfix "$1" virtual_alias_maps=hash:/etc/postfix/virtual smtp_sasl_password_maps=hash:/etc/postfix/logins \
+        alias_maps=hash:/etc/postfix/aliases "mydestination=$1.baton.test,$1,local.test" "mail_spool_directory=$LAB_SHARE/"
+}
+
+# Prints the seconds at which Dovecot on the active server has logged a probe.
+list_probes() { lab_on server01 journalctl -q -o short-unix -t dovecot | grep -F "rip=$(lab_address controller)," | cut -d. -f1; }
+is_quiet() { list_probes | awk 'NR > 1 && $1 - last >= 20 { found = 1 } { last = $1 } END { exit !found }'; }
+
+require "the servers get tables" lab_each add_tables
+lab_guard same_files=/etc/site failback=false
+check "the probes become rare" wait_for 90 is_quiet
+preflight
+check "equal servers pass with their own names" not names '^(same-|mailboxes|recipient)'
+check "a real recipient was tried" grep -q 'post@baton.test is accepted' "$LAB_DIR/preflight"
+
+lab_on server01 sh -ec "cd /etc/postfix
+    echo 'sales@baton.test post@baton.test' >>virtual; echo 'relay.test me:s3cret2' >logins; echo 'boss: post' >>aliases
+    postmap virtual logins; postalias aliases; useradd carol
+    echo 'bert:{PLAIN}s3cret' >>/etc/dovecot/users; echo b >/etc/site/key"
+set_postfix server02 mail_spool_directory=/var/mail
+preflight
+for text in 'sales@baton.test is only on server01' 'relay.test differs' 'boss is only' 'carol is only' 'bert is only' \
+    '/etc/site: key differs' 'mail_spool_directory differs' '^mailboxes: .*/var/mail'; do
+    check "preflight says: $text" names "$text"
+done
+check "no secret is shown" not grep s3cret "$LAB_DIR/preflight"
+
+for server in server01 server02; do
+    set_postfix $server 'smtpd_recipient_restrictions=permit_mynetworks,defer'
+done
+preflight
+check "a deferred probe is no fault" not names '^(recipient|probes)'
+for server in server01 server02; do
+    set_postfix $server smtpd_recipient_restrictions= virtual_alias_maps=hash:/etc/postfix/missing
+done
+check "a missing table is noticed on both servers" wait_for 20 lab_status 'all(.nodes[]; .healthy == "no")'
+check "nothing was restarted" not lab_log_has event=remediation
+check "nothing was moved" not lab_log_has 'failover begins'
+
+set_postfix server02 virtual_alias_maps=hash:/etc/postfix/virtual
+check "a server that differs still takes over" wait_for 90 lab_is_active server02
+check "mail is accepted" lab_await_write 30
