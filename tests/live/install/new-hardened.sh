@@ -82,4 +82,4 @@ check "the test message has arrived" messages_expect TEST
 check "no message reports a failure" not grep -rE 'Subject.*(fail|DOWN)' "$MAILBOX"
 check "the group is removed" ends 0 "no longer guards" remove redis-server --yes
 check "... with Baton's account" not has_account server02
-check "... and its key" not lab_on server01 grep baton /home/alice/.ssh/authorized_keys
+check "... and its key" not lab_on server01 sh -c 'grep baton ~alice/.ssh/authorized_keys'
