@@ -9,6 +9,8 @@ local remote     = require "remote"
 
 local isolation = {}
 
+local ANSWER_WAIT = 10 -- seconds that a silent server gets to answer after the controller's network has returned
+
 -- The exit code of ping for "no reply". Other codes, as for a missing program, leave the result unknown.
 local NO_REPLY = { [1] = true }
 
@@ -140,7 +142,13 @@ end
 -- Returns true if the failures of the active node date from a time at which the controller's network worked.
 local function are_failures_credible(active_node, name, heartbeat)
     local uplink, failed = active_node[name], active_node.failed_probes
-    if uplink.status ~= "ok" or #failed == 0 then
+    if uplink.status ~= "ok" then
+        return true
+    elseif #failed == 0 then
+        -- Another node's word discards the failed probes, but the silence lasts until the server's own next answer.
+        if active_node.silent and uplink.since_for < ANSWER_WAIT then
+            return false, ("the controller may have been cut off: waiting for %s to answer"):format(active_node.name)
+        end
         return true
     end
     local is_fresh, why = has_failed_again(active_node, failed, uplink)
