@@ -26,9 +26,9 @@ on_both prepare && lab_install_baton server03 && echo "$password" | lab_write se
     echo "$two second" | lab_on server03 tee -a /etc/hosts >/dev/null || exit 2
 : >"$LAB_DIR/server03/runs-batond"
 
-# Default options; options that follow override them.
-flags=(--servers "$one,second" --host-keys "$key1,$key2" --user alice --password-file /opt/password --unit redis
-    --address "$LAB_FLOATING")
+# Default options; options that follow override them, but --unit adds a unit.
+site=(--servers "$one,second" --host-keys "$key1,$key2" --user alice --password-file /opt/password --address "$LAB_FLOATING")
+flags=("${site[@]}" --unit redis)
 
 ends() { # CODE WORDS OPTION…
     lab_on server03 sh -c 'echo $$ >/run/new.pid; exec baton new "$@"' sh "${@:3}" </dev/null >"$LAB_DIR/said" 2>&1
@@ -116,7 +116,7 @@ check "a second group for the same service is refused" refuses 1 "already manage
 
 on_both allow_root_login yes
 second_group() {
-    lab_baton new "${flags[@]}" --user root --unit other --address none --yes --json </dev/null |
+    lab_baton new "${site[@]}" --user root --unit other --address none --yes --json </dev/null |
         jq -e '.groups[0] | .name == "other" and .active_node == "server01"' && lab_on server01 systemctl is-active other
 }
 check "a second group, by root's password" second_group

@@ -173,6 +173,9 @@ static bool prompt_port(struct wizard *wizard, struct new_unit *unit)
     if (port != 0) {
         snprintf(proposal, sizeof proposal, "%d", port);
     }
+    if (find_instance(wizard, unit) == NULL) {
+        fprintf(wizard->out, "%s does not run, so its port can't be tested now.\n", unit->name);
+    }
     if (wizard->n_units > 1) {
         snprintf(text, sizeof text, "Which TCP port shall Baton probe for %s?", unit->name);
     }

@@ -62,6 +62,7 @@ find_whole_unit() {
 read_configuration() {
     directory=/etc/${1%%[-@.]*}
     case $1 in
+    *.socket) systemctl cat -- "$1" ;;
     *@*) directory=$directory/$(systemd-escape --unescape --instance -- "$1") ;;
     esac
     files=$(systemctl show -p ExecStart -- "$1" | grep -o '/etc/[^ ;]*' | grep -v '^/etc/init\.d/')
@@ -71,7 +72,7 @@ read_configuration() {
 
 # Prints the TCP ports of a stopped unit: those in its configuration, or else the one that is registered for its user.
 find_configured_ports() {
-    directive='(^|[{;])[[:space:]]*(port|listen|bind)[[:space:]=]+([^[:space:]]*:)?[1-9][0-9]*([[:space:];]|$)'
+    directive='(^|[{;])[[:space:]]*(port|listen|ListenStream|bind)[[:space:]=]+([^[:space:]]*:)?[1-9][0-9]*([[:space:];]|$)'
     ports=$(read_configuration "$1" | grep -Eio "$directive" | grep -Ev '127\.|localhost|\[::1]' |
         sed 's/[^0-9]$//; s/.*[^0-9]//')
     if [ -z "$ports" ]; then
@@ -82,12 +83,13 @@ find_configured_ports() {
 
 # Prints the installed units that have a port in their configuration; first those that the administrator has changed.
 list_configured_units() {
-    for path in /etc/systemd/system/*[!@].service.d /lib/systemd/system/*[!@].service; do
+    for path in /etc/systemd/system/*[!@].service.d /run/systemd/generator/*.wants/*@*.service \
+        /lib/systemd/system/*[!@].service; do
         unit=${path##*/}
-        unit=${unit%.d}
-        if [ -h "$path" ] || [ ! -d "/etc/${unit%%[-@.]*}" ] || is_infrastructure "$unit"; then
+        if [ ! -d "/etc/${unit%%[-@.]*}" ] || is_infrastructure "$unit"; then
             continue
         fi
+        unit=$(systemctl show --value -p Id -- "${unit%.d}")
         if find_configured_ports "$unit" >/dev/null; then
             printf '%s\n' "$unit"
         fi
@@ -170,9 +172,9 @@ print_service_facts() {
         read_service "$service"
         for member in $seen; do
             printf '%s\n' "includes $service $member"
-        done
-        for port in $(find_configured_ports "$service"); do
-            printf '%s\n' "configured $service $port"
+            for port in $(find_configured_ports "$member"); do
+                printf '%s\n' "configured $service $port"
+            done
         done
         print_ports "$service"
         print_companions "$service"

@@ -38,7 +38,9 @@ print_link_undo() { # BEFORE AFTER
 change_units() {
     if [ "$1" = start ]; then
         for started_unit in $2; do
-            systemctl --quiet is-active -- "$started_unit" || print_undo control_unit stop "$started_unit"
+            # The stop of an inactive unit would also stop an instance that has run before.
+            read_service "$started_unit"
+            [ -n "${present:-}" ] || print_undo control_unit stop "$started_unit"
         done
     fi
     links_before=$(list_boot_links)

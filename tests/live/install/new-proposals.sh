@@ -1,0 +1,72 @@
+#!/bin/bash
+# Tests what `baton new` finds and proposes: units, companions, ports, greetings, a page and the mail policy. Then it
+# guards a web server with its backend, and the page must reveal a fault that leaves both running.
+# shellcheck source=tests/able
+. "$(dirname "$0")/../../able" nginx postfix dovecot redis-server
+# shellcheck source=tests/lab/lab
+. "$(dirname "$0")/../../lab/lab"
+lab_enter systemd "$@"
+lab_load manual
+lab_load services/mail
+lab_machines
+
+install_units() { # SERVER
+    lab_write "$1" /opt/listen 755 <<'END'
+#!/usr/bin/python3
+import contextlib, os, socket, sys
+udp = socket.socket(type=socket.SOCK_DGRAM)
+udp.bind(("", int(sys.argv[2])))
+server = socket.create_server((sys.argv[1], int(sys.argv[2])))
+while True:
+    with server.accept()[0] as client, contextlib.suppress(OSError):
+        if sys.argv[1] == "0.0.0.0":
+            client.send(b"220 hello\r\n")
+        else:
+            client.recv(4096)
+            client.send(b"HTTP/1.0 %d X\r\n\r\n" % (503 if os.path.exists("/run/backend/broken") else 200))
+END
+    lab_write "$1" /etc/nginx/sites-enabled/default <<<'server { listen 8123; location / { proxy_pass http://127.0.0.1:9000; } }'
+    lab_on "$1" sh -ec 'mkdir -p /var/log/nginx; cd /etc/systemd/system
+        printf "[Service]\nExecStart=/opt/listen 127.0.0.1 9000\nRuntimeDirectory=backend\n" >backend.service
+        printf "[Service]\nExecStart=/opt/listen 0.0.0.0 2121\n" >greeter.service
+        printf "[Service]\nExecStart=/bin/true\nRemainAfterExit=yes\n" >hollow.service
+        systemctl daemon-reload; systemctl start backend greeter' && service_install "$1"
+}
+lab_each install_units && service_start server01 && lab_install_baton server03 &&
+    lab_write server03 /root/.ssh/id_ed25519 600 <"$LAB_DIR/controller/id" || lab_broken "can't install the servers"
+
+keys=$(cat "$LAB_DIR"/server0[12]/ssh_host_ed25519_key.pub | ssh-keygen -lf - | cut -d' ' -f2 | paste -sd,)
+new() {
+    lab_baton new --servers "$(lab_address server01),$(lab_address server02)" --user root --host-keys "$keys" \
+        --address "$LAB_FLOATING" --yes "$@" </dev/null 2>&1 | tee "$LAB_DIR/said"
+}
+has_said() { tr -s ' \n' ' ' <"$LAB_DIR/said" | grep -F -- "$1" || ! cat "$LAB_DIR/said"; }
+plans() { # WORDS OPTION…
+    new --dry-run "${@:2}" >/dev/null
+    has_said "$1"
+}
+is_served() { lab_on client python3 -c "import urllib.request as u; u.urlopen('http://$LAB_FLOATING:8123', timeout=2)"; }
+
+check "Postfix is suggested, not its instance" plans 'Services found: postfix.service, dovecot.service'
+check "mail gets the mail policy" plans 'postfix-floating-ip.lua"><set name="standby" value="hot"/>' --unit postfix
+check "... cold, with a unit that may not run twice" plans 'value="cold"' --unit postfix,redis-server
+check "... whose port is found while it is stopped" has_said '<unit name="redis-server.service" port="6379"/>'
+check "... or only its ports" plans '<unit name="dovecot.service" port="143"/> <unit name="postfix.service" port="25"/>' \
+    --unit postfix --mail-policy none
+check "a hollow unit without instances is refused" plans 'only starts other units' --unit hollow
+check "a second --unit adds a unit" plans '<unit name="greeter.service" port="2121" expect="220"/> <unit name="backend.service"/>' \
+    --unit greeter --unit backend
+check "... the limits name UDP" has_said 'greeter.service fails on UDP port 2121'
+check "... and a unit without a probe" has_said 'backend.service hangs'
+check "a companion can be declined" plans '"bt0"/> <unit name="nginx.service" port="8123"/>' --unit nginx --with none
+
+lab_on server01 sh -c 'systemctl start nginx; touch /run/backend/broken'
+check "a page that fails is not proposed" plans '503 on every page of nginx.service' --unit nginx
+check "... and is refused" plans 'the page http://shop.test:8123/ fails' --unit nginx --page http://shop.test:8123/
+lab_on server01 rm /run/backend/broken
+new --unit nginx --take-over >/dev/null
+require "a web server is guarded" has_said 'nginx is ready for a failover'
+check "... with its backend and a page" has_said '<unit name="backend.service"/> <unit name="nginx.service" port="8123" page="/"/>'
+check "... the standby's backend is stopped" not lab_on server02 systemctl is-active backend
+lab_on server01 touch /run/backend/broken
+check "a 503 on every page is repaired" wait_for 60 is_served
