@@ -26,13 +26,15 @@ while True:
             client.send(b"HTTP/1.0 %d X\r\n\r\n" % (503 if os.path.exists("/run/backend/broken") else 200))
 END
     lab_write "$1" /etc/nginx/sites-enabled/default <<<'server { listen 8123; location / { proxy_pass http://127.0.0.1:9000; } }'
+    # A restart of nginx does not cure its backend, so the failover follows this timeout.
+    printf '[Service]\nTimeoutStartSec=8\n' | lab_write "$1" /etc/systemd/system/nginx.service.d/quick.conf
     lab_on "$1" sh -ec 'mkdir -p /var/log/nginx; cd /etc/systemd/system
         printf "[Service]\nExecStart=/opt/listen 127.0.0.1 9000\nRuntimeDirectory=backend\n" >backend.service
         printf "[Service]\nExecStart=/opt/listen 0.0.0.0 2121\n" >greeter.service
         printf "[Service]\nExecStart=/bin/true\nRemainAfterExit=yes\n" >hollow.service
         systemctl daemon-reload; systemctl start backend greeter' && service_install "$1"
 }
-lab_each install_units && service_start server01 && lab_install_baton server03 &&
+lab_each install_units && service_start server01 && lab_start_client && lab_install_baton server03 &&
     lab_write server03 /root/.ssh/id_ed25519 600 <"$LAB_DIR/controller/id" || lab_broken "can't install the servers"
 
 keys=$(cat "$LAB_DIR"/server0[12]/ssh_host_ed25519_key.pub | ssh-keygen -lf - | cut -d' ' -f2 | paste -sd,)
@@ -69,4 +71,4 @@ require "a web server is guarded" has_said 'nginx is ready for a failover'
 check "... with its backend and a page" has_said '<unit name="backend.service"/> <unit name="nginx.service" port="8123" page="/"/>'
 check "... the standby's backend is stopped" not lab_on server02 systemctl is-active backend
 lab_on server01 touch /run/backend/broken
-check "a 503 on every page is repaired" wait_for 60 is_served
+check "a 503 on every page ends in a failover" wait_for 60 is_served

@@ -99,12 +99,26 @@ static const char *print_suggestions(
     return first;
 }
 
+/* A Windows server has reported its services at the first login. */
+static bool find_candidate_units(struct wizard *wizard)
+{
+    bool ok = true;
+
+    for (int i = 0; ok && !wizard->on_windows && i < wizard->n_servers; i++) {
+        ok = new_inspect_server(
+            wizard, &wizard->server[i], "list the services", "print_candidate_units", "", "");
+    }
+    return ok;
+}
+
 static bool prompt_service(struct wizard *wizard)
 {
     struct question unit = {"Which service?", "--unit", .set = new_set_units};
 
     if (wizard->args->units[0] != '\0') {
         unit.given = wizard->args->units;
+    } else if (!find_candidate_units(wizard)) {
+        return false;
     } else {
         unit.suggestion = print_suggestions(wizard, "unit", 1, "Services found");
         unit.fallback = new_get_property(wizard->server, "smartermail", 0);

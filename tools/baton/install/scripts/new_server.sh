@@ -96,8 +96,8 @@ list_configured_units() {
     done
 }
 
-# Prints the units that may be the service, the most likely first.
-list_candidate_units() {
+# Reports the units that may be the service, the most likely first.
+print_candidate_units() {
     listeners=$(list_listeners)
     {
         printf '%s\n' "$listeners" | awk '$1 == "listens" { print $2 }'
@@ -106,7 +106,7 @@ list_candidate_units() {
         find /etc/systemd/system -maxdepth 1 -type f -name '*[!@].service' -printf '%f\n'
     } | uniq | while read -r unit; do
         is_infrastructure "$unit" || find_whole_unit "$unit"
-    done
+    done | sed 's/^/unit /'
 }
 
 # Prints the local ports and Unix sockets that a unit's configuration names.
@@ -194,12 +194,11 @@ list_candidate_disks() {
     done
 }
 
-# Reports the host name, mounts, disks, addresses and units to suggest.
+# Reports the host name, mounts, disks and addresses.
 print_server_facts() {
     command -v systemctl >/dev/null || { echo 'the server has no systemd' >&2; exit 1; }
     echo "name $(uname -n | cut -d. -f1)"
     systemd-detect-virt --quiet --container || systemd-detect-virt --vm | sed '/^none$/d; s/^/hypervisor /'
-    list_candidate_units | sed 's/^/unit /'
     findmnt -rn -o TARGET -t nfs,nfs4,cifs,smb3,ceph,fuse.glusterfs,gfs2,ocfs2 | sed 's/^/mount /'
     list_candidate_disks 2>/dev/null
     ip -o address show scope global | while read -r _ link _ address rest; do
