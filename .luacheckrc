@@ -10,7 +10,8 @@ local seen_by_policies = {
     "all_clear", "all", "any", "negate", "service_down_for", "witness_delay", "within_hours",
     "set", "local_time", "parse_json", "address", "mail", "ping", "ssh",
     "script_file",
-    "check", "step", "migrating", "rewriter", "failover_settings", "failover_config", "to_base64", "from_base64",
+    "check", "step", "step_state", "migrating",
+    "rewriter", "failover_settings", "failover_config", "to_base64", "from_base64",
 }
 
 local function closed(names)

@@ -115,6 +115,11 @@ struct controller *control_find_group(
     }
     if (control_is_pool_group(control, name)) {
         fail_remote_group(control, name, error);
+    } else if (collect_find_awaited(control, name) != NULL) {
+        baton_fail(
+            error, BATON_NOT_FOUND,
+            "%s is not guarded: its data is not on the share yet. See: baton status %s", name,
+            name);
     } else {
         fail_unknown_group(control, name, error);
     }

@@ -67,6 +67,8 @@ struct control_setup {
         void *arg, const struct control_dry_run *request, control_dry_run_fn *done, void *done_arg);
     /* Ends the wait after refused logins, and drops cached results of checks. May be NULL. */
     void (*retry_logins)(void *arg);
+    /* Returns the current configuration. May be NULL. */
+    const struct config *(*get_config)(void *arg);
     void *reload_arg;             /* `arg` of the functions above */
     const struct config_api *api; /* <api> settings; borrowed until control_reload */
     const char *state_directory;  /* holds the API's certificate and tokens */

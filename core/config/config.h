@@ -102,7 +102,8 @@ struct config_group {
     int n_hosts;
     struct config_node *host; /* <host> elements of the fences; they never run the service */
     bool ask;                 /* failover="ask": a failover needs an operator's approval */
-    bool enabled; /* false if SmarterMail's failoverConfig.xml has IsEnabled set to False */
+    bool enabled; /* false with `awaits`, or if SmarterMail's failoverConfig.xml says so */
+    char *awaits; /* what must first bring the data to the share: "init", "migrate" or "copy" */
 };
 
 struct config_secret {

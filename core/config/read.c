@@ -201,7 +201,7 @@ static void read_smartermail(
         return;
     }
     ip = failover.failover_ip_address;
-    group->enabled = failover.is_enabled;
+    group->enabled = group->enabled && failover.is_enabled;
     first = ip != NULL ? resources_set_default_ip(r, node, group, ip) : NULL;
     if (first != NULL && !value_is_same_address(ip, first)) {
         report_add_error(
@@ -314,7 +314,8 @@ static void read_group(const struct reader *r, const xmlNode *node)
     group->text_hash = xml_hash_element(text_hash(TEXT_HASH, r->file), node);
     group->content_hash = xml_hash_content(node);
     group->line = xml_line(node);
-    group->enabled = true;
+    group->awaits = attribute_get_text(r, node, "awaits");
+    group->enabled = group->awaits == NULL;
     group->ready_every_ms = CONFIG_READY_MS;
     group->name = attribute_get_validated(r, node, "name", value_is_name);
     group->ask =

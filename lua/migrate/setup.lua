@@ -1,6 +1,7 @@
 --- Generic steps for `baton init` and `baton migrate`. They stop and start resources, or are manual.
 
-local resource = require "resource"
+local boot_start = require "boot_start"
+local resource   = require "resource"
 
 local setup = {}
 
@@ -14,32 +15,22 @@ local function is_in_state(r, verb, node)
     if state == nil or state == "unknown" then
         return nil, "can't say: " .. detail
     end
-    return state == WANTED[verb], ("%s is %s: %s"):format(r.name, state, detail)
+    local is_stop_under_way = verb == "stop" and state == "stopping" and not r.exclusive
+    return state == WANTED[verb] or is_stop_under_way, ("%s is %s: %s"):format(r.name, state, detail)
 end
 
--- Starts or stops a resource unless it is in that state already, and waits for the result. Unlike a move, a set-up also
--- waits for the stop of a non-exclusive resource, because its files are copied next.
+-- Starts or stops a resource unless it is in that state already, and waits for the result. As in a move, the stop of a
+-- non-exclusive resource is not awaited: an IIS pool takes 90 s. The switch verifies that no copied file has changed.
 local function change_state(r, verb, node)
     local done, why = is_in_state(r, verb, node)
     if done then
         return true, why
     end
-    local ends = now() + (r[verb .. "_timeout"] or resource.DEFAULT_TIMEOUT)
     done, why = resource[verb](r, node)
     if not done then
         return done, ("%s %s: %s"):format(verb, r.name, why)
-    elseif verb == "start" or r.exclusive then
-        return done, why
     end
-    while true do
-        done, why = is_in_state(r, verb, node)
-        if done then
-            return true, why
-        elseif now() > ends then
-            return false, ("stop %s: timed out: %s"):format(r.name, why)
-        end
-        sleep(0.5)
-    end
+    return done, why
 end
 
 -- Starts or stops the resources in order, until one fails. With the set `only`, all other resources are skipped.
@@ -53,6 +44,21 @@ local function change_states(resources, verb, node, only)
         end
     end
     return true
+end
+
+--- Returns the resources with the non-exclusive ones last, because their start may wait for their own stop.
+---@param resources Resource[]  in start order
+---@return Resource[]
+function setup.sort_for_start(resources)
+    local list = {}
+    for _, exclusive in ipairs { true, false } do
+        for _, r in ipairs(resources) do
+            if r.exclusive == exclusive then
+                table.insert(list, r)
+            end
+        end
+    end
+    return list
 end
 
 --- Returns the resources in stop order.
@@ -139,9 +145,38 @@ end
 ---@field undo_until? string  a later step: if the set-up ends before it is done, the stopped service is restarted
 ---@field start_veto? fun(): string?  returns a reason if the service must not be started now
 ---@field uninterruptible? boolean  as in StepSpec
----@field back? Node  for a start step: the node on which the service is started instead if a retry fails too
 
---- Returns a step that stops all resources on a node. `--undo` restarts those that were running.
+-- Restarts the resources that a stop step has listed in its `memo`, unless another node serves.
+local function undo_stop(spec, node, memo)
+    local stopped, start_veto = {}, spec.start_veto and spec.start_veto()
+    if start_veto then
+        return true, start_veto
+    end
+    for i in memo:gmatch "%d+" do
+        stopped[spec.stop[tonumber(i)]] = true
+    end
+    local was_running = memo:find "%d" ~= nil
+    if was_running or memo:find "boot" then
+        local served, by = stop_other_nodes(spec, node)
+        if served ~= false then
+            return served, by
+        end
+    end
+    -- An interrupted stop may still be in progress, and would stop the resources that are started now.
+    local done, why = change_states(memo:find "begun" and spec.stop or {}, "stop", node, stopped)
+    if done then
+        done, why = change_states(spec.start, "start", node, stopped)
+    end
+    if done and memo:find "boot" then
+        done, why = boot_start.set(spec.start, node, true)
+    end
+    if not done then
+        return done, why
+    end
+    return true, was_running and "the service runs again" or "the service was not running before"
+end
+
+--- Returns a step that stops all resources on a node, also for its next boot. `--undo` restores both.
 ---@param spec ServiceStepSpec
 ---@return Step
 function setup.make_stop_step(spec)
@@ -149,7 +184,8 @@ function setup.make_stop_step(spec)
     return step {
         name = spec.name, title = spec.title, on = spec.on, deadline = spec.deadline, after = spec.after,
         undo_until = spec.undo_until, uninterruptible = spec.uninterruptible,
-        -- The step's saved state lists the resources that ran before this stop, or before an earlier attempt.
+        -- The step's saved state lists the resources that ran before this stop, or before an earlier attempt. It has
+        -- the word "boot" if the service started at boot.
         status = function(node, before)
             if spec.unless then
                 local yes, why = spec.unless(node)
@@ -162,6 +198,12 @@ function setup.make_stop_step(spec)
                 return nil, why
             end
             local memo = table.concat(ran, ",") .. (before and "," .. before or "") .. " begun"
+            local boots, unread = boot_start.is_enabled(resources, node)
+            if boots == nil then
+                return nil, unread
+            elseif boots then
+                return false, "the service starts at boot", memo .. " boot"
+            end
             return #ran == 0, #ran == 0 and "all resources are stopped"
                 or ("%d of %d resources left"):format(#ran, #resources), memo
         end,
@@ -170,32 +212,17 @@ function setup.make_stop_step(spec)
         end,
         run = function(node, ran)
             ran = ran and ran:gsub(" begun", "")
-            local done, failed = change_states(resources, "stop", node)
+            local done, failed = true, nil
+            if ran and ran:find "boot" then
+                done, failed = boot_start.set(resources, node, false)
+            end
+            if done then
+                done, failed = change_states(resources, "stop", node)
+            end
             return done, done and "stopped" or failed, ran
         end,
         undo = function(node, memo)
-            local stopped, start_veto = {}, spec.start_veto and spec.start_veto()
-            if start_veto then
-                return true, start_veto
-            end
-            for i in (memo or ""):gmatch "%d+" do
-                stopped[resources[tonumber(i)]] = true
-            end
-            if (memo or ""):find "%d" then
-                local served, by = stop_other_nodes(spec, node)
-                if served ~= false then
-                    return served, by
-                end
-            end
-            -- An interrupted stop may still be in progress, and would stop the resources that are started now.
-            local done, why = change_states((memo or ""):find "begun" and resources or {}, "stop", node, stopped)
-            if done then
-                done, why = change_states(spec.start, "start", node, stopped)
-            end
-            if not done then
-                return done, why
-            end
-            return true, (memo or ""):find "%d" and "the service runs again" or "the service was not running before"
+            return undo_stop(spec, node, memo or "")
         end,
     }
 end
@@ -211,8 +238,11 @@ function setup.is_stopped_elsewhere(resources, node)
             local left, why = list_pending_resources(resources, "stop", other)
             if not left then
                 return nil, why
-            elseif #left > 0 then
-                return false, ("%s has not stopped %s"):format(other.name, resources[left[1]].name)
+            end
+            for _, i in ipairs(left) do
+                if resources[i].exclusive then
+                    return false, ("%s has not stopped %s"):format(other.name, resources[i].name)
+                end
             end
         end
     end
@@ -241,23 +271,17 @@ function setup.start_all(resources, node)
     return change_states(resources, "start", node)
 end
 
--- The value that a failed start step saves. Its retry must first stop the service, which then runs on the old node.
-local TRIED = "tried"
-
 --- Returns a step that starts all resources on one node, if none runs on any other node.
 ---@param spec ServiceStepSpec
 ---@return Step
 function setup.make_start_step(spec)
     local node = spec.node
-    local function start_service(again)
+    local function start_service()
         local start_veto = spec.start_veto and spec.start_veto()
         if start_veto then
             return false, start_veto
         end
         local is_stopped, why = setup.is_stopped_elsewhere(spec.stop, node)
-        if is_stopped == false and again then
-            is_stopped, why = setup.stop_everywhere(spec.stop)
-        end
         if not is_stopped then
             return is_stopped, why
         end
@@ -270,19 +294,14 @@ function setup.make_start_step(spec)
                 change_state(r, "stop", node)
             end
             return is_stopped, why
-        elseif not done and again then
-            for _, r in ipairs(spec.stop) do
-                change_state(r, "stop", node)
-            end
-            setup.start_all(spec.start, spec.back)
         end
         return done, done and node.name .. " serves" or failed
     end
     return step {
         name = spec.name, title = spec.title, deadline = spec.deadline, after = spec.after,
         uninterruptible = spec.uninterruptible,
-        status = function(_, memo)
-            if spec.unless and memo ~= TRIED then
+        status = function()
+            if spec.unless then
                 local yes, why = spec.unless(node)
                 if yes ~= false then
                     return yes, why
@@ -293,10 +312,7 @@ function setup.make_start_step(spec)
         plan = function()
             return describe_changes(spec.start, "start", node)
         end,
-        run = function(_, memo)
-            local done, why = start_service(spec.back and memo == TRIED)
-            return done, why, not done and spec.back and TRIED or nil
-        end,
+        run = start_service,
     }
 end
 

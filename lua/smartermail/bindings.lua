@@ -1,4 +1,4 @@
---- Checks that mail ports and IIS sites are bound to the floating addresses only.
+--- Checks that mail ports are bound to the floating addresses only, and that IIS sites answer there.
 
 local iis     = require "iis"
 local remote  = require "remote"
@@ -7,6 +7,7 @@ local windows = require "windows"
 local bindings = {}
 
 local LISTENERS = "ss -Hltn"
+local ALL_ADDRESSES = { ["*"] = true, [""] = true, ["0.0.0.0"] = true, ["[::]"] = true } -- in an IIS binding
 
 -- Returns the floating addresses in a table that is both a list and a set.
 local function list_floating_ips()
@@ -98,7 +99,7 @@ function bindings.check_ports(node, ports)
     return true, "all are bound to " .. bindings.format_floating_ips()
 end
 
---- Checks that the sites of SmarterMail's application pool are bound only to floating addresses. Waits for the node.
+--- Checks that the sites of SmarterMail's application pool are bound to a floating address or to all addresses. Waits.
 ---@param node Node
 ---@return boolean? passed  nil if unknown
 ---@return string detail
@@ -110,8 +111,8 @@ function bindings.check_sites(node)
         return nil, why or "can't say"
     end
     for _, one in ipairs(list) do
-        local at = one:match "^(.*):%d+:[^:]*$" or ""
-        if not list_floating_ips()[at:gsub("^%[(.*)%]$", "%1")] then
+        local at = one:match "^(.*):%d+:[^:]*$" or one
+        if not ALL_ADDRESSES[at] and not list_floating_ips()[at:gsub("^%[(.*)%]$", "%1")] then
             return false, "bound to " .. one
         end
     end

@@ -97,7 +97,8 @@ local function add_failover_checks(spec, add)
             end
             local path = smartermail_files.failover_xml_path(node, spec)
             local advice = ("baton init %s writes this "
-                .. "file; or edit %s on %s by hand"):format(group.name, path, node.name)
+                .. "file; or edit %s on %s by hand. While the mail is not on the share, the <group> needs "
+                .. 'awaits="migrate"'):format(group.name, path, node.name)
             if text == "" then
                 return false, path .. " does not exist", advice
             end

@@ -12,6 +12,7 @@
 -- .baton-in-use is the switch, and the service stays stopped until the administrator has changed the settings.
 
 local bindings          = require "bindings"
+local boot_start        = require "boot_start"
 local copies            = require "copies"
 local edits             = require "file_edits"
 local files             = require "files"
@@ -238,9 +239,25 @@ local function uses_share(ctx)
     return true, ctx.in_use
 end
 
--- Returns true if the service runs on the primary from the share, which means that the set-up is complete.
-local function is_running_from_share(ctx)
+-- step_state is a global of baton-migrate. It returns what the record says about a step.
+local function is_standby_licensed()
+    local state = step_state "licence-standby"
+    return state == "done" or state == "skipped"
+end
+
+-- Returns true if the primary need not be stopped again. A run that is interrupted after the switch restarts it from
+-- the share, although the standby has yet to run for its licence.
+local function may_primary_run(ctx)
     local ok, why = uses_share(ctx)
+    if ok and step_state "system-files" == "done" and not is_standby_licensed() then
+        return false, ctx.standby.name .. " has yet to run for its licence"
+    end
+    return ok, why
+end
+
+-- Returns true if the service runs on the primary from the share, and may stay there.
+local function is_running_from_share(ctx)
+    local ok, why = may_primary_run(ctx)
     if not ok then
         return ok, why
     end
@@ -553,6 +570,9 @@ local function undo_switch(ctx, node, sum)
     end
     if done then
         done, why = setup.start_all(ctx.spec.start, node)
+        if done then
+            done, why = boot_start.set(ctx.spec.start, node, true)
+        end
         if done and ctx.mail then
             undo_rewrites(ctx, node) -- prepares the next migration; a failure is harmless
         end
@@ -1126,20 +1146,37 @@ local function make_late_writes_step(ctx)
     }
 end
 
+-- Returns true if this run stops no SmarterMail that serves, before it comes to another question.
+local function is_downtime_unneeded(ctx)
+    local serving = ctx.primary
+    if is_standby_licensed() and step_state "start-standby" == "done" then
+        serving = ctx.standby
+    elseif may_primary_run(ctx) then
+        return true, "no downtime is needed"
+    elseif step_state "stop-primary" == "none" then
+        return false, "nothing was stopped yet"
+    end
+    local runs, why = resource.is_running(ctx.spec.mail, serving)
+    return runs == false, ("%s: %s"):format(serving.name, why)
+end
+
 local function make_downtime_prompt(ctx)
-    return setup.make_manual_step {
-        name = "downtime", title = "the downtime begins",
-        instructions = ("From the next step on, nobody can send or read mail until SmarterMail runs on %s again. That "
-            .. "takes as long as one more copy of the new mail.\nInform your users, then confirm this step.")
-            :format(ctx.primary.name),
+    return step {
+        name = "downtime", title = "the downtime begins", question = true, undo_until = "start-primary", deadline = 120,
+        instructions = ("From the next step on, nobody can send or read mail until SmarterMail runs again. That takes "
+            .. "as long as one more copy of the new mail.\nIt then runs on %s for its licence, where clients reach it "
+            .. "only at %s. Its move back to %s is a second, short downtime.\n"
+            .. "Inform your users, then confirm this step.")
+            :format(ctx.standby.name, ctx.address or "that server's address", ctx.primary.name),
+        status = function() return is_downtime_unneeded(ctx) end,
     }
 end
 
-local function make_licence_step(ctx, node, verb, after)
+local function make_licence_step(ctx, node, verb, after, warning)
     return setup.make_manual_step {
         name = "licence-" .. (node == ctx.primary and "primary" or "standby"), title = "the licence on " .. node.name,
         instructions = ("Sign in to SmarterMail's web interface on %s as the system administrator, and %s the "
-            .. "Enterprise key there:\nSettings, Activation, Licensing."):format(node.name, verb),
+            .. "Enterprise key there:\nSettings, Activation, Licensing.\n%s"):format(node.name, verb, warning),
         after = after,
     }
 end
@@ -1193,8 +1230,8 @@ local function make_iis_step(ctx)
     local address = ctx.address
     return setup.make_manual_step {
         name = "iis", title = "the IIS bindings",
-        instructions = ("In IIS Manager on each server: Sites, SmarterMail, Bindings. Bind the site to %s.")
-            :format(address or "the floating address"),
+        instructions = ("In IIS Manager on each server: Sites, SmarterMail, Bindings. Bind the site to %s, or to "
+            .. "all addresses."):format(address or "the floating address"),
         status = address and function()
             for _, node in ipairs(group.nodes) do
                 local ok, detail = bindings.check_sites(node)
@@ -1202,7 +1239,7 @@ local function make_iis_step(ctx)
                     return ok, ("%s: %s"):format(node.name, detail)
                 end
             end
-            return true, "all are bound to " .. address
+            return true, "the site answers at " .. address
         end or nil,
     }
 end
@@ -1215,16 +1252,18 @@ local function append_final_steps(ctx, add_resources, list)
     local more = {
         setup.make_start_step(add_resources { name = "start-standby",
             title = "SmarterMail on " .. standby.name,
-            node = standby, unless = function() return is_running_from_share(ctx) end, back = primary }),
+            node = standby, unless = function() return is_running_from_share(ctx) end }),
         make_path_review(ctx),
-        make_licence_step(ctx, standby, "activate", "paths-seen"),
+        make_licence_step(ctx, standby, "activate", "paths-seen",
+            ("When you go on, a second, short downtime begins: SmarterMail moves back to %s."):format(primary.name)),
         setup.make_stop_step(add_resources { name = "stop-standby", title = "SmarterMail stopped again",
             on = "standbys", after = "start-standby", undo_until = "start-primary", uninterruptible = true }),
         setup.make_start_step(add_resources { name = "start-primary",
             title = "SmarterMail on " .. primary.name,
             node = primary, after = "start-standby", uninterruptible = true,
             start_veto = function() return veto_stale_start(ctx) end }),
-        make_licence_step(ctx, primary, "re-activate", "start-primary"),
+        make_licence_step(ctx, primary, "re-activate", "start-primary",
+            "Finish the remaining steps now: until batond guards SmarterMail, nothing starts it after a reboot."),
         make_ports_step(ctx),
         ctx.spec.web and make_iis_step(ctx) or nil,
     }
@@ -1240,6 +1279,7 @@ function smartermail_setup.steps(spec)
         return {}
     end
     spec.stop, spec.deadline = setup.sort_for_stop(spec.start), 0
+    spec.start = setup.sort_for_start(spec.start)
     for _, r in ipairs(spec.start) do
         spec.deadline = spec.deadline + math.max(r.start_timeout or resource.DEFAULT_TIMEOUT,
             r.stop_timeout or resource.DEFAULT_TIMEOUT)
@@ -1259,7 +1299,12 @@ function smartermail_setup.steps(spec)
     local function make_stop_step(ctx, name, on)
         return setup.make_stop_step(add_resources { name = name, title = "SmarterMail stopped", on = on,
             undo_until = on ~= "standbys" and "start-primary" or nil,
-            unless = function() return uses_share(ctx) end,
+            unless = function(node)
+                if node.name == primary.name then
+                    return may_primary_run(ctx)
+                end
+                return uses_share(ctx)
+            end,
             start_veto = function() return veto_early_start(ctx) end })
     end
     local all, settings = new_context(true), new_context(false)

@@ -470,7 +470,7 @@ function check(spec) end
 ---@field after? string     the name of an earlier step that affects this step's `status`. If the earlier step would
 ---   run, a dry run calls `plan` instead of `status`. Once this step has begun, the earlier one is not checked again
 ---@field undo_until? string     the name of a later step: if the run ends before that step is done, this step is undone
----   at once, so that a service is not left stopped
+---   at once, so that a service is not left stopped. A `question` is then asked again
 ---@field uninterruptible? boolean  adjacent steps with this flag are not interrupted: once the first has begun, all are
 ---   finished even if the operator cancels. Use it for a stop and a start, between which no node serves
 

@@ -73,14 +73,16 @@ test("nlb: preflight names a state that is neither started nor stopped", functio
     contains(advice, "correct the node's Host Properties in")
 end)
 
-test("iis: a site is bound to the clients' address, and to no other", function()
+test("iis: a site is bound to the clients' address, or to all", function()
     local out = "binding [2001:db8::100]:80:\r\nbinding [2001:db8::100]:443:mail.example.org\r\n"
     local host = minihost.new { group = { floating = "10.9.0.100/24 2001:db8::100/64" },
         answer = function() return { out = out } end }
     local bindings, node = host.require "bindings", host.node("server01", {})
     equal({ (bindings.check_sites(node)) }, { true })
     out = "binding 10.9.0.100:80:\r\nbinding *:443:\r\n"
-    equal({ bindings.check_sites(node) }, { false, "bound to *:443:" })
+    equal({ (bindings.check_sites(node)) }, { true })
+    out = "binding 10.9.0.100:80:\r\nbinding 10.9.0.1:443:\r\n"
+    equal({ bindings.check_sites(node) }, { false, "bound to 10.9.0.1:443:" })
 end)
 
 test("several addresses: the ports are bound to each, and the cluster has each", function()

@@ -10,6 +10,7 @@
 
 #include <errno.h>
 #include <event2/event.h>
+#include <lauxlib.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -61,7 +62,9 @@ static enum baton_err check_socket(
             socket, name);
     }
     group = json_array_get(json_object_get(answer, "groups"), 0);
-    if (json_bool_at(group, "stopped")) {
+    if (json_object_get(group, "awaits") != NULL) {
+        err = BATON_OK;
+    } else if (json_bool_at(group, "stopped")) {
         err = baton_fail(
             error, BATON_REFUSED,
             "batond keeps %s stopped, and would stop the service that the setup starts. First "
@@ -251,6 +254,31 @@ static enum baton_err load_config(struct setup *setup, struct baton_error *error
     return err;
 }
 
+static const struct setup *loaded_setup; /* for step_state; a process runs one setup */
+
+/* step_state(name). [-0, +1] MAY_THROW */
+static int lua_step_state(lua_State *L)
+{
+    const char *name = luaL_checkstring(L, 1);
+
+    for (int i = 0; i < loaded_setup->n_units; i++) {
+        const struct setup_unit *unit = &loaded_setup->unit[i];
+
+        if (strcmp(unit->step->name, name) == 0) {
+            lua_pushstring(L, setup_record_state_name(setup_get_state(loaded_setup, unit)));
+            return 1;
+        }
+    }
+    return luaL_error(L, "step_state: there is no step %s", name);
+}
+
+/* [-0, +0] MAY_THROW */
+static void add_globals(lua_State *L)
+{
+    rewriter_register(L);
+    lua_register(L, "step_state", lua_step_state);
+}
+
 static enum baton_err setup_load(struct setup *setup, struct baton_error *error)
 {
     enum baton_err err = load_config(setup, error);
@@ -282,7 +310,8 @@ static enum baton_err setup_load(struct setup *setup, struct baton_error *error)
         struct loader_options want =
             loader_make_options(setup->config, setup->group, setup->world, &setup->site);
 
-        want.add_globals = rewriter_register;
+        loaded_setup = setup;
+        want.add_globals = add_globals;
         err = loader_load_policy(&want, &setup->policy, error);
     }
     if (err == BATON_OK) {
@@ -343,6 +372,27 @@ static void print_heading(const struct setup *setup)
     }
 }
 
+/* Names the steps that stop the service until a later step starts it. */
+static void announce_outages(const struct setup *setup)
+{
+    for (int i = 0; i < setup->n_units; i++) {
+        const struct setup_unit *unit = &setup->unit[i];
+        const struct policy_step *step = unit->step;
+        bool is_first_node = i == 0 || setup->unit[i - 1].step != step;
+
+        if (step->undo_until == NULL || !step->has_run || !is_first_node) {
+            continue;
+        }
+        if (setup->args->undo && setup_get_state(setup, unit) != RECORD_NONE) {
+            setup_print_note(setup, "Expect an outage of the service while data is copied back.");
+            return;
+        }
+        if (!setup->args->undo && !setup_is_finished(setup, step->undo_until)) {
+            setup_print_note(setup, "Step %d begins an outage of the service.", unit->number);
+        }
+    }
+}
+
 /* Asks the user for confirmation before anything is changed, unless --yes is given. */
 static enum baton_err confirm_setup(struct setup *setup, struct baton_error *error)
 {
@@ -376,6 +426,7 @@ static int run_setup(struct setup *setup)
             setup_record_path(setup->record));
     }
     print_heading(setup);
+    announce_outages(setup);
     if (args->dry_run) {
         return args->undo ? setup_undo(setup) : setup_dry_run(setup);
     }

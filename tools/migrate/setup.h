@@ -3,6 +3,7 @@
  * setup.c loads the group and asks for confirmation; setup_run.c runs the steps, and setup_undo.c
  * undoes them. setup_record.c records the state of each step, so that an interrupted run can resume
  * and --undo knows what to revert. setup_world.c tracks copies; setup_output.c prints.
+ * setup_guard.c hands the group to batond.
  *
  * The policy implements each step, and does its I/O through the world interface. A dry run uses a
  * shadow world, which drops every request that would change something. */
@@ -51,6 +52,7 @@ const char *setup_record_path(const struct record *record);
 
 enum record_state setup_record_get_state(
     const struct record *record, const char *step, const char *node);
+const char *setup_record_state_name(enum record_state state);
 /* Returns a step's saved undo data, or NULL. Valid until the next setup_record_save. */
 const char *setup_record_get_undo(const struct record *record, const char *step, const char *node);
 /* Returns the time of a step's last update in RFC 3339 format, or "" if it has none. */
@@ -156,6 +158,12 @@ void setup_result_fini(struct setup_result *end);
 int setup_undo(struct setup *setup);
 /* Undoes one started step and records that. On failure, prints the error and returns false. */
 bool setup_undo_step(struct setup *setup, struct setup_unit *unit);
+
+/* Lets batond guard a group whose steps are all done, and prints the summary. Returns the exit
+ * code. */
+int setup_begin_guarding(struct setup *setup);
+/* Marks the group in the configuration as not set up, after an undo. */
+void setup_end_guarding(const struct setup *setup);
 
 /* Prints a prompt and reads a line, without its newline. Returns false on EOF or a signal. */
 bool setup_prompt(struct setup *setup, const char *question, char *line, size_t size);

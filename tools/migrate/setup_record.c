@@ -30,6 +30,11 @@ static const char *const state_names[] = {
     [RECORD_SKIPPED] = "skipped", [RECORD_UNDONE] = "undone",
 };
 
+const char *setup_record_state_name(enum record_state state)
+{
+    return state_names[state];
+}
+
 static json_t *find_step(const struct record *record, const char *step, const char *node)
 {
     json_t *entry;

@@ -152,9 +152,8 @@ static void print_instructions(struct setup *setup, struct setup_unit *unit, con
     char detail[512];
 
     snprintf(
-        detail, sizeof detail, "you must %s this manually%s%s",
-        unit->step->question ? "decide" : "do", now != NULL ? "; current status: " : "",
-        now != NULL ? now : "");
+        detail, sizeof detail, "you must do this manually%s%s",
+        now != NULL ? "; current status: " : "", now != NULL ? now : "");
     setup_print_result(setup, unit, "waits", detail, unit->step->instructions);
 }
 
@@ -341,10 +340,19 @@ static bool is_unneeded(const struct setup *setup, const struct setup_unit *unit
     return already && unit->step->instructions == NULL;
 }
 
+/* Returns true if the step counts only for one run, because its `undo_until` is not reached. */
+static bool is_temporary(const struct setup *setup, const struct setup_unit *unit)
+{
+    return unit->step->undo_until != NULL && !setup_is_finished(setup, unit->step->undo_until);
+}
+
 /* Returns true if a step is finished, and its status can't or need not be checked again. */
 static bool can_skip_check(
     const struct setup *setup, const struct setup_unit *unit, enum record_state state)
 {
+    if (unit->step->question && is_temporary(setup, unit)) {
+        return false;
+    }
     return state == RECORD_SKIPPED ||
            (is_step_finished(state) &&
             (!unit->step->has_status || unit->step->question || is_superseded(setup, unit)));
@@ -373,13 +381,33 @@ static void undo_temporary_steps(struct setup *setup)
         struct setup_unit *unit = &setup->unit[i];
         enum record_state state = setup_get_state(setup, unit);
 
-        if (unit->step->undo_until != NULL && !setup_is_finished(setup, unit->step->undo_until) &&
+        if (unit->step->has_undo && is_temporary(setup, unit) &&
             (state == RECORD_DONE || state == RECORD_RUNNING || state == RECORD_FAILED)) {
             setup_undo_step(setup, unit);
         }
     }
     setup->ignore_signals = false;
     setup->stopped = stopped;
+}
+
+/* Without a terminal, the next run is the answer to a question. So a run that has failed at the
+ * step `at` ends with the earlier questions that are open again. */
+static void repeat_questions(struct setup *setup, int at)
+{
+    for (int i = 0; i < at && !setup->stopped && !setup_is_interactive(setup); i++) {
+        struct setup_unit *unit = &setup->unit[i];
+        struct setup_result end;
+        bool is_open;
+
+        if (!unit->step->question || !is_temporary(setup, unit)) {
+            continue;
+        }
+        is_open = !verify_manual_step(setup, unit, false, &end);
+        if (is_open && setup_set_state(setup, unit, RECORD_WAITS, NULL, "")) {
+            print_instructions(setup, unit, end.detail);
+        }
+        setup_result_fini(&end);
+    }
 }
 
 static enum next run_step(struct setup *setup, struct setup_unit *unit)
@@ -437,6 +465,7 @@ int setup_run(struct setup *setup)
     }
     if (next != NEXT_CONTINUE && i <= setup->n_units) {
         undo_temporary_steps(setup);
+        repeat_questions(setup, i - 1);
         return setup_print_summary(
             setup, BATON_NO, setup->stopped ? "stopped" : "refused",
             "stopped at step %d of %d. To continue: baton %s %s; to undo the completed steps: "
@@ -446,10 +475,7 @@ int setup_run(struct setup *setup)
     if (setup->which == POLICY_CLEAN) {
         return setup_print_summary(setup, BATON_DONE, "", "The cleanup is complete.");
     }
-    return setup_print_summary(
-        setup, BATON_DONE, "",
-        "%s. Now let batond guard %s: systemctl enable --now batond, or baton reload if it runs.",
-        setup->done == 0 ? "There is nothing left to do" : "All is done", setup->group->name);
+    return setup_begin_guarding(setup);
 }
 
 /* ---- Dry run ----------------------------------------------------------------------------- */

@@ -236,6 +236,7 @@ int setup_undo(struct setup *setup)
     if (setup_record_archive(setup->record, "undone", &error) != BATON_OK) {
         return setup_print_summary(setup, BATON_NO, baton_err_name(error.code), "%s", error.text);
     }
+    setup_end_guarding(setup);
     return setup_print_summary(
         setup, BATON_DONE, "",
         "Everything that can be undone is undone; data that was copied stays where "

@@ -41,6 +41,32 @@ json_t *collect_list_groups(const struct control *control)
     return names;
 }
 
+static const struct config *get_config(const struct control *control)
+{
+    const struct control_setup *setup = &control->setup;
+
+    return setup->get_config != NULL ? setup->get_config(setup->reload_arg) : NULL;
+}
+
+const char *collect_find_awaited(const struct control *control, const char *name)
+{
+    const struct config *config = get_config(control);
+    const struct config_group *group = config != NULL ? config_find_group(config, name) : NULL;
+
+    return group != NULL ? group->awaits : NULL;
+}
+
+static void append_awaiting_groups(const struct control *control, json_t *names)
+{
+    const struct config *config = get_config(control);
+
+    for (int i = 0; config != NULL && i < config->n_groups; i++) {
+        if (config->group[i].awaits != NULL) {
+            json_array_append_new(names, json_string(config->group[i].name));
+        }
+    }
+}
+
 /* Returns the selected names. If more remain, sets the answer's "after" for the next page. */
 static json_t *select_groups(
     const struct control *control, const struct command *command, json_t *answer)
@@ -52,6 +78,7 @@ static json_t *select_groups(
         return json_pack("[s]", command->group);
     }
     all = collect_list_groups(control);
+    append_awaiting_groups(control, all);
     names = json_array();
     end = (int64_t)json_array_size(all);
     if (command->limit > 0 && command->limit < end - command->after) {
@@ -81,8 +108,15 @@ static json_t *describe_locally(const struct control *control, const char *name)
     const struct roster *roster = control->setup.roster;
     struct baton_error error = {.text = "the group is changing its controller"};
     const struct controller *controller = control_find_group(control, name, NULL);
+    const char *awaits = controller == NULL ? collect_find_awaited(control, name) : NULL;
     json_t *group;
 
+    if (awaits != NULL) {
+        group = describe_unknown(name, "its data is not on the share yet");
+        json_object_set_new(group, "awaits", json_string(awaits));
+        json_object_set_new(group, "headline", verdict_to_json(group));
+        return group;
+    }
     if (controller == NULL || forward_is_needed(control, name)) {
         forward_find_member(control, name, false, &error);
         return describe_unknown(name, error.text);
@@ -196,7 +230,8 @@ void collect_status(
     json_t *names, *name;
     size_t i;
 
-    if (command->group != NULL && !control_knows_group(client->control, command->group, &error)) {
+    if (command->group != NULL && !control_knows_group(client->control, command->group, &error) &&
+        collect_find_awaited(client->control, command->group) == NULL) {
         control_send_failure(client, &error);
         json_decref(answer);
         return;

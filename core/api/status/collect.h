@@ -9,6 +9,8 @@ typedef void collect_done_fn(struct control_client *client, json_t *answer);
 
 /* Returns a new array with the names of all groups; in a pool, also those of other members. */
 json_t *collect_list_groups(const struct control *control);
+/* Returns the attribute `awaits` of a group that is not guarded yet, or NULL. */
+const char *collect_find_awaited(const struct control *control, const char *name);
 
 /* Adds "groups" to `answer`, which it steals, and in a pool "controllers". Then calls `done`, now
  * or some seconds later. The command's `group`, or its `after` and `limit`, select the groups. A

@@ -633,6 +633,22 @@ static void describe_unknown(const json_t *group, struct verdict *verdict)
     APPEND(verdict->text, "The service may still run, but %s.", get_string(group, "unknown_why"));
 }
 
+static void describe_awaiting(const json_t *group, struct verdict *verdict)
+{
+    const char *awaits = get_string(group, "awaits");
+
+    verdict->level = VERDICT_WARNING;
+    APPEND(verdict->state, "is NOT GUARDED yet");
+    APPEND(verdict->text, "Its data is not on the share, so Baton starts and moves nothing.");
+    if (strcmp(awaits, "copy") == 0) {
+        APPEND(
+            verdict->advice,
+            "Move the data, remove awaits=\"copy\" from the <group>, and run: baton reload");
+    } else {
+        APPEND(verdict->advice, "Next: baton %s %s", awaits, get_string(group, "name"));
+    }
+}
+
 void verdict_compute(const json_t *group, struct verdict *verdict)
 {
     /* The checks that produce the status headline, most severe first; the first match is used. */
@@ -653,6 +669,10 @@ void verdict_compute(const json_t *group, struct verdict *verdict)
     size_t i = 0;
 
     memset(verdict, 0, sizeof *verdict);
+    if (json_object_get(group, "awaits") != NULL) {
+        describe_awaiting(group, verdict);
+        return;
+    }
     if (json_object_get(group, "unknown_why") != NULL) {
         describe_unknown(group, verdict);
         return;

@@ -201,8 +201,9 @@ static void check_undo_deadlines(lua_State *L, int at, const struct host_steps *
     for (int i = 0; i < steps->count; i++) {
         const struct policy_step *step = &steps->step[i];
         int later = names_find(NAMES_OF(steps->step, steps->count), step->undo_until);
+        bool can_undo = step->has_undo || step->question;
 
-        if (step->undo_until != NULL && (later <= i || !step->has_undo)) {
+        if (step->undo_until != NULL && (later <= i || !can_undo)) {
             table_raise_error(
                 L, at,
                 "step %s: undo_until = \"%s\" needs a later step of that name, and an undo "

@@ -181,6 +181,13 @@ static void retry_logins(void *arg)
     live_set_config(daemon->live, daemon->config->config);
 }
 
+static const struct config *get_config(void *arg)
+{
+    const struct daemon *daemon = arg;
+
+    return daemon->config->config;
+}
+
 static enum baton_err open_api(struct daemon *daemon, struct baton_error *error)
 {
     const struct config *config = daemon->config->config;
@@ -196,6 +203,7 @@ static enum baton_err open_api(struct daemon *daemon, struct baton_error *error)
         .reload_was_skipped = reload_was_skipped,
         .dry_run = daemon_dry_run,
         .retry_logins = retry_logins,
+        .get_config = get_config,
         .reload_arg = daemon,
         .api = &config->api,
         .state_directory = config->state_directory,

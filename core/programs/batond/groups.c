@@ -207,6 +207,12 @@ void daemon_remove_group(struct daemon *daemon, int index)
 /* Returns true if this daemon monitors the group, and otherwise logs why it does not. */
 static bool is_monitored(struct daemon *daemon, const struct config_group *group)
 {
+    if (group->awaits != NULL) {
+        daemon_log(
+            daemon, WORLD_WARNING, group->name,
+            "not guarded: its data is not on the share yet; see baton status %s", group->name);
+        return false;
+    }
     if (!group->enabled) {
         daemon_log(
             daemon, WORLD_WARNING, group->name,

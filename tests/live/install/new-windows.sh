@@ -53,7 +53,9 @@ exit [lindex [wait] 3]
 END
     return "${PIPESTATUS[0]}"
 }
-answer_migrate() { printf 'y\n%.0s' {1..9} | script -qefc "$build/tools/baton/baton migrate mail --config $work/baton.xml" /dev/null; }
+answer_migrate() {
+    printf 'y\n%.0s' {1..9} | script -qefc "$build/tools/baton/baton migrate mail --config $work/baton.xml" "$work/last"
+}
 
 # No folder, interface or pool has the name that SmarterMail's documentation uses.
 existing_mail() {
@@ -62,7 +64,7 @@ existing_mail() {
         for i, host in ipairs(lab.list) do
             local service = host.services.MailService
             host.nlb.interface, host.pools = "Ethernet " .. i, { ["Web Mail"] = "Started" }
-            host.bindings, service.start = { "127.0.0.100:80:mail.example.org" }, "Automatic"
+            host.bindings, service.start = { "*:80:mail.example.org" }, "Automatic"
             service.path, service.status = P .. [[\MailService.exe]], "Running"
             table.remove(host.ports, 2)
             lab.fill(host, { [P .. [[\failoverConfig.xml]] ] = "<f><IsEnabled>False</IsEnabled></f>",
@@ -76,10 +78,21 @@ existing_mail() {
     ok "baton new suggests baton migrate" printed "baton migrate mail"
     ok "the nodes have their computers' names" has '<node name="server02" address="127.0.0.3"'
     ok "no password is in the configuration" not has 'pa ss'
-    ok "the standby is stopped, and nothing starts at boot" is 'local one, two = lab.server01.services.MailService,
-        lab.server02.services.MailService lab.two = nil return one.status .. one.start .. two.status .. two.start' RunningManualStoppedManual
-    require "2: baton migrate" answer_migrate
+    ok "the standby is stopped, and only the old server starts at boot" is 'local one, two = lab.server01.services.MailService,
+        lab.server02.services.MailService lab.two = nil return one.status .. one.start .. two.status .. two.start' RunningAutomaticStoppedManual
     start_batond
+    ok "the status names the next step" wait_for 20 status_is '.headline.advice == "Next: baton migrate mail"'
+    ok "nothing moves" not run_baton failover mail
+    change 'lab.power_off(lab.server01) lab.power_on(lab.server01)'
+    ok "the old server starts as before" wait_for 30 is 'return lab.server01.services.MailService.status' Running
+    change 'lab.server01.nlb.state, lab.server02.faults["start-service"] = "Started", "denied"'
+    ok "a migration fails after the switch" not answer_migrate
+    ok "the old server still starts at boot" is 'return lab.server01.services.MailService.start' Automatic
+    change 'lab.server02.faults, lab.log, lab.server02.delays.pool_cancel_request = {}, {}, 3600'
+    require "2: baton migrate does not wait for a pool that stops" answer_migrate
+    ok "the new downtime is asked for" printed "the downtime begins: you must"
+    ok "the standby has run for its licence" has_changed "server02: service MailService Running"
+    change 'lab.server02.stops_at, lab.server02.delays.pool_cancel_request = 0, 0'
     require "3: batond guards the pair" wait_for 120 is_guarded server01
     ok "the watcher is armed" wait_for 120 status_is 'any(.nodes[].probes[]; .name == "watcher" and (.detail | test("^armed")))'
     change 'lab.power_off(lab.server01)'

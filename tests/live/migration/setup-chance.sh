@@ -222,7 +222,7 @@ play() { # VERB [broken]
 # Performs the manual step that baton's last output asks for.
 perform_manual_step() {
     local said
-    said=$(tail -n 5 "$LAB_DIR/said")
+    said=$(tail -n 9 "$LAB_DIR/said")
     case $said in
     *"Is all of it there? If so, run this and try again: rm "*)
         scenario+=" (told to remove .baton-count)"

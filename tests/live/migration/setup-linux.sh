@@ -6,6 +6,9 @@ lab_enter systemd "$@"
 # shellcheck source=tests/lab/setup
 . "$LAB_HERE/setup"
 setup_up
+sed -i 's/<group /&awaits="migrate" /' "$config"
+lab_on server01 systemctl --quiet enable smartermail
+starts_at_boot() { lab_on server01 systemctl is-enabled smartermail; }
 remember_files
 
 # ---- migrate ------------------------------------------------------------------------------------
@@ -21,6 +24,7 @@ check "and says so" printed "add --yes"
 check "migrate stops at the downtime prompt" exits 1 migrate --yes
 check "and says why" printed "the downtime begins: you must do this manually"
 check "the service runs on" serves server01
+check "and still starts at boot" starts_at_boot
 check "the mail data are on the share" same_mail
 # Meanwhile one mail arrives and another is sent.
 lab_on server01 sh -c "echo new >'$MAIL/Domains/my domain.test/Users/new'; rm '$MAIL/Spool/1.eml'"
@@ -30,6 +34,8 @@ check "mail that arrived meanwhile is on the share" test -f "$share/Domains/my d
 check "mail that was sent meanwhile is gone from the share" test ! -e "$share/Spool/1.eml"
 check "server02 serves" serves server02
 check "server01 is stopped" stopped server01
+check "and would not start at boot" not starts_at_boot
+check "the second downtime is announced" printed "a second, short downtime begins"
 check "only the paths are rewritten" cmp "$share/Service/domainlist.xml" <(domainlist $LAB_SHARE)
 check "paths are matched case-sensitively" grep -q "<spool>/OLDSTORE/old mail/Spool</spool>" "$share/Service/mailconfig.xml"
 check "paths are matched by whole components" grep -q '<other>/oldstore/old mail2</other>' "$share/Service/mailconfig.xml"
@@ -49,12 +55,15 @@ check "the ports are bound to all addresses: not done" printed "bound to another
 smartermail_drop_in server01 "Environment=BIND=$LAB_FLOATING" && lab_on server01 systemctl restart smartermail
 check "with the ports bound correctly, migrate completes" exits 0 migrate --yes
 check "and says so" printed "All is done"
+check "batond may guard the group" not grep awaits "$config"
 list_files "$own" "$own2" "$share" >"$LAB_DIR/after"
 check "another run succeeds" exits 0 migrate --yes
 check "that run has changed nothing" diff "$LAB_DIR/after" <(list_files "$own" "$own2" "$share")
 
 check "the undo succeeds" exits 0 migrate --undo --yes
 check "server01 serves as before" serves server01
+check "and starts at boot" starts_at_boot
+check "batond must leave the group alone again" grep 'awaits="migrate"' "$config"
 check "the servers' files are restored exactly" servers_unchanged 'Spool|Users'
 check "server02 is stopped" stopped server02
 smartermail_drop_in server01

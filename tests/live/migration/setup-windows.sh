@@ -82,13 +82,13 @@ ok "after the licence step, server01 is started again" ends 1 migrate --yes
 ok "server01 serves" serves server01
 ok "server02 is stopped" stopped server02
 change 'lab.server01.ports = { { address = "127.0.0.100", port = 25 }, { address = "0.0.0.0", port = 143 } }
-    lab.server02.bindings = { "*:80:" }'
+    lab.server02.bindings = { "127.0.0.3:80:" }'
 ok "the next run checks server01's licence and ports" ends 1 migrate --yes
 ok "bound to another address: not done" printed "bound to another address: 0.0.0.0:143"
 change 'lab.server01.ports = {} for i, port in ipairs { 25, 587, 143, 110 } do
     lab.server01.ports[i] = { address = "127.0.0.100", port = port } end'
 ok "the next run checks the IIS bindings" ends 1 migrate --yes
-ok "a wrong IIS binding is reported" printed "server02: bound to *:80:"
+ok "a wrong IIS binding is reported" printed "server02: bound to 127.0.0.3:80:"
 change 'lab.server02.bindings = nil
     lab.fill(lab.server01, { [S .. "\\Service\\new.json"] = [[{"data_path": "D:\\More\\e.test"}]] })'
 ok "a new path to a local disk stops the migration" ends 1 migrate --yes

@@ -168,7 +168,7 @@ mv "$work/own.xml" "$work/baton.xml"
 ok "server02 is misconfigured" lua 'local two = lab.server02
     two.nlb.mode, two.nlb.address, two.nlb.rule, two.nlb.initial, two.nlb.priority = "UNICAST", "127.0.0.99", "Multiple", "Started", 1
     two.services.MailService.start = "Automatic"
-    two.policy, two.bindings, two.clock = "Restricted", { "127.0.0.100:80:", "*:443:mail.example.org" }, 100.5
+    two.policy, two.bindings, two.clock = "Restricted", { "127.0.0.100:80:", "127.0.0.3:443:mail.example.org" }, 100.5
     two.nlb.mask, two.nlb.ranges = "255.255.255.0", { { 0, 464 }, { 587, 993 }, { 995, 995, mode = "Disabled" } }
     two.services.MailService.recovery_s, two.services.MailService.recovery = 60, 2
     lab.server01.services.MailService.recovery_s = 60
@@ -198,7 +198,7 @@ ok "the advised command changes no other node" found fail nlb-priority server02 
     "1, not 2 on server02: Set-NlbClusterNode -InterfaceName 'WAN' -HostPriority 2"
 ok "the service starts at boot" red autostart server02 Auto
 ok "scripts are forbidden" red remoting server02 "Restricted"
-ok "bound to all addresses" red iis server02 "bound to *:443:mail.example.org"
+ok "bound to the server's own address" red iis server02 "bound to 127.0.0.3:443:mail.example.org"
 ok "a port on the server's own address" red ports server02 "bound to another address: 0.0.0.0:993, 127.0.0.3:25"
 ok "server01 is as it was" found ok nlb-mode server01
 ok "preflight exits with 1" eval 'preflight; [ $? = 1 ]'

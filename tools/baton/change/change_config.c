@@ -2,8 +2,8 @@
 #include "change.h"
 
 #include "base/text.h"
+#include "baton/cli/xml_edit.h"
 #include "system/owner.h"
-#include "xml_edit.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -105,8 +105,9 @@ static enum baton_err load_policies(
     context->group = calloc((size_t)config->n_groups + 1, sizeof *context->group);
     for (i = 0; i < config->n_groups && err == BATON_OK; i++) {
         const struct config_group *group = &config->group[i];
+        bool is_wanted = group->enabled || group->awaits != NULL;
 
-        if (name != NULL ? strcmp(group->name, name) == 0 : group->enabled) {
+        if (name != NULL ? strcmp(group->name, name) == 0 : is_wanted) {
             err = load_policy(context, group, error);
         }
     }

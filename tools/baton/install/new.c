@@ -129,8 +129,11 @@ static void print_plan(const struct wizard *wizard)
     fprintf(out, "  - %s %s:\n\n", wizard->existing != NULL ? "add to" : "write", wizard->file);
     new_print_group(wizard, out);
     fputc('\n', out);
-    if (new_uses_nlb_policy(wizard)) {
-        fprintf(out, "  - stop here if SmarterMail's data is not on the share yet; otherwise:\n");
+    if (new_is_smartermail(wizard)) {
+        fprintf(
+            out, "  - if SmarterMail's data is not on the share yet, let its server start it at "
+                 "boot as\n"
+                 "    before, and guard nothing until the data is there; otherwise:\n");
     }
     fprintf(out, "  - start batond, or reload it if it is running\n");
     server = wizard->owner != NULL ? wizard->owner : preferred;
@@ -217,12 +220,12 @@ int new_report_checks(struct wizard *wizard, const json_t *checks)
     int failed = 0;
     size_t i;
 
-    wizard->needs_setup = needs_share_setup(checks);
+    wizard->needs_setup = needs_share_setup(checks) || new_needs_copy(wizard);
     json_array_foreach(checks, i, check)
     {
         const char *name = json_text_at(check, "name"), *node = json_text_at(check, "node");
         const char *outcome = json_text_at(check, "outcome");
-        bool warns = is_name_listed(name, warnings);
+        bool warns = is_name_listed(name, warnings) || new_is_due_later(wizard, name, node);
 
         if (strcmp(outcome, "ok") == 0 || is_name_listed(name, later) ||
             (wizard->needs_setup && is_name_listed(name, by_set_up)) ||
@@ -301,7 +304,7 @@ static bool apply_plan(struct wizard *wizard)
             ok = new_control_service(wizard, server, "start");
         }
     }
-    ok = ok && new_commit_config(wizard);
+    ok = ok && new_restore_autostart(wizard) && new_commit_config(wizard);
     new_release_signals();
     return ok;
 }
@@ -442,16 +445,32 @@ static void test_notification(const struct wizard *wizard)
     }
 }
 
-static bool start_group(struct wizard *wizard)
+static struct args make_daemon_args(const struct wizard *wizard)
 {
     struct args args = *wizard->args;
-    bool ok;
 
     args.n_args = 0;
     if (wizard->existing != NULL && strcmp(args.socket, SOCKET_DEFAULT) == 0) {
         args.socket = wizard->existing->control_socket;
     }
-    ok = activate_config(wizard, &args);
+    return args;
+}
+
+/* batond leaves such a group alone, but its status names the next step. */
+static void register_unguarded_group(struct wizard *wizard)
+{
+    struct args args = make_daemon_args(wizard);
+
+    if (!activate_config(wizard, &args)) {
+        fprintf(wizard->out, "warning: %s\n", wizard->error.text);
+    }
+}
+
+static bool start_group(struct wizard *wizard)
+{
+    struct args args = make_daemon_args(wizard);
+    bool ok = activate_config(wizard, &args);
+
     if (ok) {
         new_await_groups(wizard);
         ok = wait_until_ready(wizard, &args);
@@ -499,6 +518,7 @@ static int run_wizard(struct wizard *wizard)
                         : "All changes were undone.");
     }
     if (wizard->needs_setup) {
+        register_unguarded_group(wizard);
         test_notification(wizard);
         new_suggest_setup(wizard);
         new_print_pool_steps(wizard);

@@ -391,6 +391,14 @@ void new_report_smartermail(const struct wizard *wizard);
 void new_print_smartermail(const struct wizard *wizard, FILE *out);
 /* Prints that the next step is `baton init` or `baton migrate`. */
 void new_suggest_setup(const struct wizard *wizard);
+/* Returns true if SmarterMail has local mail, and the group's policy has no steps that move it. */
+bool new_needs_copy(const struct wizard *wizard);
+/* Returns the attribute `awaits` for a group that needs a setup. */
+const char *new_choose_setup(const struct wizard *wizard);
+/* Returns true if a failed check must not be corrected before the data is on the share. */
+bool new_is_due_later(const struct wizard *wizard, const char *check, const char *node);
+/* If the group needs a setup, lets the server with the data start the service at boot as before. */
+bool new_restore_autostart(struct wizard *wizard);
 
 /* ---- new_nlb.c ---- */
 

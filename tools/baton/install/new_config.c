@@ -304,7 +304,11 @@ void new_print_group(const struct wizard *wizard, FILE *out)
             secret_names[i], wizard->group, secret_names[i]);
     }
     print_receiver(wizard, out);
-    fprintf(out, "  <group name=\"%s\">\n", wizard->group);
+    fprintf(out, "  <group name=\"%s\"", wizard->group);
+    if (wizard->needs_setup) {
+        fprintf(out, " awaits=\"%s\"", new_choose_setup(wizard));
+    }
+    fputs(">\n", out);
     print_resources(wizard, out);
     if (wizard->share[0] != '\0') {
         print_share(wizard, out);
@@ -515,6 +519,9 @@ bool new_commit_config(struct wizard *wizard)
 {
     char path[PATH_MAX];
 
+    if (wizard->needs_setup && !new_write_draft(wizard)) { /* The checks came after the draft. */
+        return false;
+    }
     return rename(wizard->draft, realpath(wizard->file, path) != NULL ? path : wizard->file) == 0 ||
            new_fail(wizard, BATON_IO, "%s can't be written: %s", wizard->file, strerror(errno));
 }

@@ -147,23 +147,65 @@ void new_report_smartermail(const struct wizard *wizard)
     fprintf(wizard->out, ".\n");
 }
 
+bool new_needs_copy(const struct wizard *wizard)
+{
+    return new_is_smartermail(wizard) && !wizard->has_nlb &&
+           new_smartermail_setting(wizard, "mail_folder") != NULL &&
+           new_smartermail_setting(wizard, "share") == NULL;
+}
+
+const char *new_choose_setup(const struct wizard *wizard)
+{
+    if (!new_uses_nlb_policy(wizard)) {
+        return "copy";
+    }
+    return new_smartermail_setting(wizard, "mail_folder") != NULL ? "migrate" : "init";
+}
+
+bool new_is_due_later(const struct wizard *wizard, const char *check, const char *node)
+{
+    bool has_data = wizard->owner != NULL && strcmp(wizard->owner->name, node) == 0;
+
+    return wizard->needs_setup && has_data && strcmp(check, "nlb-initial") == 0;
+}
+
+bool new_restore_autostart(struct wizard *wizard)
+{
+    struct new_server *server = wizard->owner != NULL ? wizard->owner : wizard->server;
+
+    if (!wizard->needs_setup || !server->enabled) {
+        return true;
+    }
+    return new_control_service(wizard, server, "enable");
+}
+
 void new_suggest_setup(const struct wizard *wizard)
 {
     const char *mail = new_smartermail_setting(wizard, "mail_folder");
-    const char *command = mail != NULL ? "migrate" : "init";
+    const char *command = new_choose_setup(wizard);
     char *config =
         wizard->args->config != NULL ? text_format_alloc(" --config %s", wizard->file) : NULL;
 
     fprintf(
         wizard->out,
         "\n"
-        "%s was written. SmarterMail does not use %s yet, so batond was not started.\n"
-        "%s%s. Next:\n\n"
-        "  baton %s %s%s\n\n"
-        "With --dry-run that command only prints what it would change.\n",
-        wizard->file, wizard->share,
-        mail != NULL ? "SmarterMail has mail in " : "SmarterMail has no domains",
-        mail != NULL ? mail : "", command, wizard->group, config != NULL ? config : "");
+        "%s was written. SmarterMail does not use the share yet, so Baton does not guard it:\n"
+        "it starts at boot as before, and nothing moves. Until then, leave the clients' address\n"
+        "and the old server's NLB settings as they are.\n"
+        "%s%s. Next:\n\n",
+        wizard->file, mail != NULL ? "SmarterMail has mail in " : "SmarterMail has no domains",
+        mail != NULL ? mail : "");
+    if (new_uses_nlb_policy(wizard)) {
+        fprintf(
+            wizard->out,
+            "  baton %s %s%s\n\n"
+            "With --dry-run that command only prints what it would change.\n",
+            command, wizard->group, config != NULL ? config : "");
+    } else {
+        fputs(
+            "  Move the data, remove awaits=\"copy\" from the <group>, and run: baton reload\n",
+            wizard->out);
+    }
     if (wizard->args->json) {
         printf("{\"ok\":true,\"next\":\"%s\"}\n", command);
     }

@@ -107,7 +107,8 @@ static int report_unknown_groups(const struct args *args, const json_t *status, 
 
     json_array_foreach(json_object_get(status, "groups"), i, group)
     {
-        if (json_object_get(group, "unknown_why") != NULL) {
+        if (json_object_get(group, "unknown_why") != NULL &&
+            json_object_get(group, "awaits") == NULL) {
             code = print_error(
                 args, BATON_NO, "elsewhere", "%s is left out, because %s; try again",
                 json_text_at(group, "name"), json_text_at(group, "unknown_why"));

@@ -1,5 +1,5 @@
 /* Tests that an edit of the configuration keeps all other bytes. */
-#include "baton/change/xml_edit.h"
+#include "baton/cli/xml_edit.h"
 #include "unit.h"
 
 #include <stdint.h>

@@ -1,7 +1,7 @@
 /* Edits the text of a well-formed XML file, and keeps all other bytes. A DOM would lose the
  * administrator's quotes, line breaks within tags, and entities. */
-#ifndef BATON_INSTALL_XML_EDIT_H
-#define BATON_INSTALL_XML_EDIT_H
+#ifndef BATON_CLI_XML_EDIT_H
+#define BATON_CLI_XML_EDIT_H
 
 #include <stdbool.h>
 #include <stddef.h>
