@@ -36,7 +36,7 @@ set_up_first_server() {
         echo baton.test >/etc/mailname
         printf "%s: ben\n" post postmaster root >/etc/aliases
         newaliases
-        postconf -e myhostname=mail.baton.test mydestination=baton.test,localhost
+        postconf -e mydestination=baton.test,localhost
         echo "disable_plaintext_auth = no" >/etc/dovecot/local.conf
         systemctl restart postfix dovecot'
 }
@@ -80,6 +80,8 @@ require "anna files a copy" as_anna "$first" "imap.create('old/v1.0'); imap.sele
 for step in server01:copy server01:switch server01:export server02:import; do
     require "$step" manual_type "${step%:*}" $page "${step#*:}"
 done
+# The lab's client tells the servers apart by their greeting.
+lab_on server02 sh -c "postconf -e myhostname=server02.baton.test && systemctl restart postfix"
 lab_start_client
 : >"$LAB_DIR/server03/runs-batond"
 require "baton new" answer_wizard
