@@ -112,7 +112,7 @@ check "... the key has a line of its own, only for the controller" \
     lab_on server02 sh -c "grep '^restrict,from=.$(lab_address server03). ssh-ed25519' ~/.ssh/authorized_keys"
 check "... Baton can move it" lab_baton failover redis-server --wait
 check "... server02 serves alone" serves server02 server01
-check "a second group for the same service is refused" refuses 1 "already manages redis-server.service" again "${flags[@]}" --unit redis-server --take-over --yes
+check "a second group for the same service is refused" refuses 1 "already manages redis-server.service" again "${site[@]}" --unit redis-server --take-over --yes
 
 on_both allow_root_login yes
 second_group() {
