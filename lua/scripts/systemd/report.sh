@@ -17,7 +17,7 @@ is_unit_busy() {
         return
     fi
     case $active in
-    activating | deactivating | maintenance) return 0 ;;
+    activating | deactivating | maintenance) [ "$unit_state" != failed ] ;;
     reloading | refreshing) return 1 ;;
     *) [ -n "$job" ] ;;
     esac

@@ -18,7 +18,18 @@ terminate_leftovers() {
     fi
 }
 
+# The child of a crashed daemon may ignore SIGTERM, and hold the port until its client leaves. Unlike SIGKILL, a reset of
+# the incoming connections does not interrupt a child that is saving data.
+disconnect_orphans() (
+    load_unit "$1"
+    has_orphans || exit 0
+    ss -Hltn cgroup "$cgroup" | while read -r _ _ _ endpoint _; do
+        ss -K -Hnt state established sport = ":${endpoint##*:}" cgroup "$cgroup"
+    done
+) >/dev/null 2>&1
+
 revoke_permit_of "$1"
+disconnect_orphans "$1"
 error=$(stop_units -- "$1" 2>&1)
 code=$?
 read_report "$1"

@@ -12,7 +12,7 @@ PROPERTIES=Id,LoadState,ActiveState,SubState,Job,Result,Type,RemainAfterExit,NRe
 PROPERTIES=$PROPERTIES,ConsistsOf,TriggeredBy,Wants,Requires,TimeoutStartUSec,TimeoutStopUSec,TimeoutUSec
 PROPERTIES=$PROPERTIES,ConditionResult,ConditionTimestampMonotonic,MainPID,BoundBy,PropagatesStopTo,Triggers
 PROPERTIES=$PROPERTIES,ExecMainStatus,ActiveEnterTimestampMonotonic,InactiveExitTimestampMonotonic
-PROPERTIES=$PROPERTIES,ExecStopPost,RequiredBy,RequisiteOf,Upholds,BindsTo,InvocationID
+PROPERTIES=$PROPERTIES,ExecStopPost,RequiredBy,RequisiteOf,Upholds,BindsTo,InvocationID,Restart
 
 parse_unit() {
     id='' type='' active='' sub='' job='' unit_result='' invocation='' main_pid=0 slice='' control_group=''
@@ -85,6 +85,22 @@ read_inactive_unit() {
     fi
 }
 
+# True if the main process has crashed, and systemd only waits for its children. No start will follow that wait.
+has_orphans() {
+    if [ "$sub" != stop-sigterm ] || [ -n "$job" ] || [ "$main_pid" != 0 ]; then
+        return 1
+    fi
+    [ "$unit_result" != success ] && has_property Restart no
+}
+
+read_stopping_unit() {
+    unit_state=stopping
+    if has_orphans && has_processes; then
+        unit_state=failed
+        unit_detail="its main process has ended ($unit_result), but $left"
+    fi
+}
+
 read_unit() {
     load_unit "$1"
     unit_is_lost=false
@@ -98,7 +114,7 @@ read_unit() {
         check_daemon
         ;;
     activating) unit_state=starting ;;
-    deactivating | maintenance) unit_state=stopping ;;
+    deactivating | maintenance) read_stopping_unit ;;
     inactive | failed) read_inactive_unit ;;
     *)
         echo "systemctl shows no state for $1" >&2
