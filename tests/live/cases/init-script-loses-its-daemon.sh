@@ -1,6 +1,6 @@
 #!/bin/bash
-# init-script-loses-its-daemon.sh BUILD [unit|commands]: the daemon of an init script is killed, and its unit stays
-# "active (exited)". As with a DHCP server, no probe notices that.
+# The daemon of <commands init> is killed, and its unit stays "active (exited)". No probe notices that. For <unit>, see
+# the DHCP server in ../stock.
 # shellcheck source=tests/live/cases/common
 . "$(dirname "$0")/common"
 lab_enter systemd "$@"
@@ -15,10 +15,7 @@ esac
 END
 }
 lab_each install_init_script
-case ${2:-unit} in
-unit) element='<unit name="legacy.service"/>' ;;
-commands) element='<commands name="legacy" init="legacy"/>' ;;
-esac
+element='<commands name="legacy" init="legacy"/>'
 lab_configure_elements <<<"<resources><address ip='$LAB_FLOATING/24' interface='$LAB_INTERFACE'/>$element</resources>"
 require "batond starts" lab_start_batond
 require "the group is guarded" wait_for 60 lab_all_well server01

@@ -140,6 +140,8 @@ require "the standby is ready" settles
 
 # Planned work comes first. After a fault, a false alarm would be hidden in the messages about that fault.
 play "a restart by hand" restart server01
+play "a second one" restart server01
+check "Baton has only waited" not lab_log_has 'failover begins\|restart in place'
 play "a planned move with an open connection" move "$(find_active)"
 play "a reboot of the standby" reboot "$(find_standby)"
 play "a move back to it" failback server02
