@@ -27,7 +27,6 @@ function resource_steps.start(list, i, node, timeout)
     end
     record:await_durable()
     permit.prepare_start(list, node, resource.status_timeout)
-    list.added[node][i] = nil
     if list[i].address then
         list.start_expires[node] = now() + (timeout or resource.DEFAULT_TIMEOUT)
     end
@@ -37,6 +36,7 @@ function resource_steps.start(list, i, node, timeout)
     else
         done, why = resource.start(list[i], node, timeout, is_ready)
     end
+    list.added[node][i] = nil -- Until here, a report must not count a new resource as lost.
     list:invalidate_status(node)
     if done == false then
         permit.invalidate(node) -- systemd may still have the condition of a drop-in that somebody has deleted.
