@@ -2,7 +2,7 @@
 #include "api/http/internal.h"
 #include "api/pool/roster.h"
 #include "api/status/collect.h"
-#include "api/status/verdict.h"
+#include "api/status/monitor.h"
 
 #include <event2/buffer.h>
 #include <event2/bufferevent.h>
@@ -115,21 +115,21 @@ void api_free_scrapes(struct api *api, bool all)
 
 static void send_check(struct control_client *client, json_t *status)
 {
-    enum verdict_format format = (enum verdict_format)json_int_at(status, "format");
-    enum verdict_level level;
-    char *text = verdict_format_check(status, format, &level);
+    enum monitor_format format = (enum monitor_format)json_int_at(status, "format");
+    enum headline_level level;
+    char *text = monitor_format_check(status, format, &level);
 
     control_send_text(
-        client, format == VERDICT_NAGIOS ? "text/plain; charset=utf-8" : "application/json", text);
+        client, format == MONITOR_NAGIOS ? "text/plain; charset=utf-8" : "application/json", text);
     free(text);
     json_decref(status);
 }
 
 void api_serve_check(struct control_client *client, const struct command *command)
 {
-    enum verdict_format format = VERDICT_JSON;
+    enum monitor_format format = MONITOR_JSON;
 
-    if (command->format != NULL && !verdict_parse_format(command->format, &format)) {
+    if (command->format != NULL && !monitor_parse_format(command->format, &format)) {
         api_send_error(
             client->request, 400, "invalid", "format=%.64s: must be json, nagios or prtg",
             command->format);

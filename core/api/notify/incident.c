@@ -2,7 +2,7 @@
 
 #include "api/client.h"
 #include "api/notify/message.h"
-#include "api/status/verdict.h"
+#include "api/status/headline.h"
 #include "base/date.h"
 
 #include <stdlib.h>
@@ -282,9 +282,30 @@ static void update_failure(
     }
 }
 
+static json_t *list_risks(const json_t *status)
+{
+    json_t *risks = json_object(), *problem;
+    size_t i;
+
+    json_array_foreach(json_object_get(status, "problems"), i, problem)
+    {
+        const char *server = json_text_at(problem, "subject");
+        bool is_warning = strcmp(json_text_at(problem, "severity"), "warning") == 0;
+
+        if (is_warning && !json_bool_at(problem, "planned") &&
+            json_object_get(risks, server) == NULL) {
+            json_object_set_new(
+                risks, server,
+                json_sprintf(
+                    "%s %s", json_text_at(problem, "cause"), json_text_at(problem, "advice")));
+        }
+    }
+    return risks;
+}
+
 static void update_risks(json_t *incidents, const json_t *status, int64_t wall_ms)
 {
-    json_t *risks = verdict_list_risks(status), *text;
+    json_t *risks = list_risks(status), *text;
     json_t *failure = find_incident(incidents, FAILURE, json_text_at(status, "name"), NULL);
     const char *server = json_text_at(failure, "server");
 
@@ -323,7 +344,6 @@ void incident_update(json_t *incidents, const struct controller *controller, str
     json_t *status = control_json_status(controller, world), *incident;
     bool is_busy = controller_is_busy(controller),
          is_judged = !is_busy && g->wanted == GROUP_WANT_RUNNING && g->phase == GROUP_RUNNING;
-    struct verdict verdict;
     char *headline;
     size_t i;
 
@@ -331,8 +351,7 @@ void incident_update(json_t *incidents, const struct controller *controller, str
     if (is_judged) {
         update_risks(incidents, status, wall_ms);
     }
-    verdict_compute(status, &verdict);
-    headline = verdict_format_headline(status, &verdict, true);
+    headline = headline_format(status, true);
     json_array_foreach(incidents, i, incident)
     {
         json_t *entry = get_entry(incident, g->name);

@@ -110,8 +110,8 @@ static void add_problem(
     json_array_append_new(
         json_object_get(pool, "problems"),
         json_pack(
-            "{s:s,s:s,s:s,s:o,s:o}", "code", code, "subject", subject, "level", level, "text", text,
-            "advice", advice));
+            "{s:s,s:s,s:s,s:O,s:s,s:o,s:o}", "code", code, "subject", subject, "severity", level,
+            "cause", text, "level", level, "text", text, "advice", advice));
 }
 
 /* Returns the member's entry, which is added if need be. */

@@ -2,7 +2,8 @@
 
 #include "api/pool/forward.h"
 #include "api/pool/roster.h"
-#include "api/status/verdict.h"
+#include "api/status/headline.h"
+#include "api/status/problem.h"
 
 #include <stdlib.h>
 
@@ -98,7 +99,7 @@ static json_t *describe_unknown(const char *name, const char *why)
         "{s:s,s:o,s:n,s:n,s:s,s:[]}", "name", name, "unknown_why", text_to_json(why), "controller",
         "active_node", "serves", "unsure", "nodes");
 
-    json_object_set_new(group, "headline", verdict_to_json(group));
+    headline_complete_status(group);
     return group;
 }
 
@@ -114,7 +115,7 @@ static json_t *describe_locally(const struct control *control, const char *name)
     if (awaits != NULL) {
         group = describe_unknown(name, "its data is not on the share yet");
         json_object_set_new(group, "awaits", json_string(awaits));
-        json_object_set_new(group, "headline", verdict_to_json(group));
+        headline_complete_status(group);
         return group;
     }
     if (controller == NULL || forward_is_needed(control, name)) {
@@ -126,6 +127,19 @@ static json_t *describe_locally(const struct control *control, const char *name)
         json_object_set_new(group, "controller", json_string(roster->config->pool->self));
     }
     return group;
+}
+
+json_t *collect_list_problems(const struct control *control, const json_t *pool)
+{
+    json_t *problems = json_array(), *problem;
+    size_t i;
+
+    (void)control;
+    json_array_foreach(json_object_get(pool, "problems"), i, problem)
+    {
+        problem_insert(problems, json_incref(problem));
+    }
+    return problems;
 }
 
 static void send_answer(struct control_client *client, struct collection *collection)
@@ -144,6 +158,9 @@ static void send_answer(struct control_client *client, struct collection *collec
     if (roster != NULL) {
         json_object_set_new(collection->answer, "controllers", roster_to_json(roster));
     }
+    json_object_set_new(
+        collection->answer, "problems",
+        collect_list_problems(client->control, json_object_get(collection->answer, "controllers")));
     collection->done(client, json_incref(collection->answer));
 }
 

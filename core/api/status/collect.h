@@ -20,4 +20,8 @@ void collect_status(
     struct control_client *client, const struct command *command, json_t *answer,
     collect_done_fn *done);
 
+/* Returns a new array with the problems that belong to no group, worst first. `pool` is the result
+ * of roster_to_json, or NULL. */
+json_t *collect_list_problems(const struct control *control, const json_t *pool);
+
 #endif

@@ -1,7 +1,7 @@
 /* Converts groups, moves, policies and records to JSON. http/openapi.json describes the keys. */
 #include "api/client.h"
+#include "api/status/headline.h"
 #include "api/status/probe_text.h"
-#include "api/status/verdict.h"
 #include "base/date.h"
 
 #include <string.h>
@@ -532,18 +532,15 @@ json_t *control_json_status(const struct controller *controller, struct world *w
     set_member(object, "drill", control_drill_to_json(controller, world));
     set_member(object, "decision", decision_to_json(controller));
     set_member(object, "why", reasons_to_json(controller));
-    set_member(object, "headline", verdict_to_json(object));
+    headline_complete_status(object);
     return object;
 }
 
 char *control_format_headline(const struct controller *controller, struct world *world)
 {
     json_t *group = control_json_status(controller, world);
-    struct verdict verdict;
-    char *headline;
+    char *headline = headline_format(group, true);
 
-    verdict_compute(group, &verdict);
-    headline = verdict_format_headline(group, &verdict, true);
     json_decref(group);
     return headline;
 }

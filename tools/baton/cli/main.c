@@ -1,5 +1,5 @@
 /* Parses the command line, prints help, and runs the selected command. */
-#include "api/status/verdict.h"
+#include "api/status/monitor.h"
 #include "base/names.h"
 #include "commands.h"
 #include "engine/group/rules.h"
@@ -355,7 +355,7 @@ int main(int argc, char **argv)
     }
     if (!parse_arguments(command, argc - used, argv + used, &args, &code)) {
         /* A usage error of `baton check` must not exit with 2, which means "critical" to Nagios. */
-        return strcmp(command->name, "check") == 0 && code == BATON_USAGE ? VERDICT_UNKNOWN : code;
+        return strcmp(command->name, "check") == 0 && code == BATON_USAGE ? HEADLINE_UNKNOWN : code;
     }
     code = run_command(command, &args);
     return flush_stdout(&args) || code != BATON_DONE ? code : BATON_NO;

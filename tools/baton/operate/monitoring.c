@@ -1,5 +1,5 @@
 /* The commands for monitoring systems (baton check, metrics and alert), and baton version. */
-#include "api/status/verdict.h"
+#include "api/status/monitor.h"
 #include "baton/cli/baton.h"
 
 #include <errno.h>
@@ -52,30 +52,30 @@ static json_t *fetch_status(const struct args *args, char *why, size_t size)
 
 int command_check(const struct args *args)
 {
-    enum verdict_format format = args->json ? VERDICT_JSON : VERDICT_NAGIOS;
-    enum verdict_level level = VERDICT_UNKNOWN;
+    enum monitor_format format = args->json ? MONITOR_JSON : MONITOR_NAGIOS;
+    enum headline_level level = HEADLINE_UNKNOWN;
     char why[512], *text;
     json_t *answer;
 
     if (args->format != NULL && strcmp(args->format, "prometheus") == 0) {
         return command_metrics(args);
     }
-    if (args->format != NULL && !verdict_parse_format(args->format, &format)) {
+    if (args->format != NULL && !monitor_parse_format(args->format, &format)) {
         print_error(
             args, BATON_USAGE, "usage", "--format takes nagios, prtg, json or prometheus, not %s",
             args->format);
-        return VERDICT_UNKNOWN;
+        return HEADLINE_UNKNOWN;
     }
     answer = fetch_status(args, why, sizeof why);
     if (answer == NULL) {
-        text = verdict_format_error(level, why, format);
+        text = monitor_format_error(level, why, format);
     } else {
-        text = verdict_format_check(answer, format, &level);
+        text = monitor_format_check(answer, format, &level);
     }
     fputs(text, stdout);
     free(text);
     json_decref(answer);
-    return format == VERDICT_PRTG ? BATON_DONE : (int)level;
+    return format == MONITOR_PRTG ? BATON_DONE : (int)level;
 }
 
 int command_version(const struct args *args)

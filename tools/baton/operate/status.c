@@ -1,5 +1,5 @@
 /* baton status: prints the state of a group as text for the person on call. */
-#include "api/status/verdict.h"
+#include "api/status/headline.h"
 #include "baton/cli/baton.h"
 
 #include <libsmartcols.h>
@@ -319,19 +319,19 @@ static void print_wait(FILE *out, const json_t *wait)
 /* ---- The header of a group ---- */
 
 /* Prints the group's state and its cause, and the advice on a separate line. */
-static void print_headline(FILE *out, const json_t *group, struct verdict *verdict)
+static void print_headline(FILE *out, const json_t *group, struct headline *headline)
 {
     static const char *const colours[] = {"ok", "paused", "fail", "unknown"};
 
-    verdict_compute(group, verdict);
+    headline_compute(group, headline);
     fprintf(
-        out, "%s%s%s %s.%s %s%s\n", ansi_bold(), ansi_status_colour(colours[verdict->level]),
-        json_text_at(group, "name"), verdict->state, ansi_reset(), verdict->text,
-        verdict->level == VERDICT_OK || (verdict->busy && verdict->level == VERDICT_WARNING)
+        out, "%s%s%s %s.%s %s%s\n", ansi_bold(), ansi_status_colour(colours[headline->level]),
+        json_text_at(group, "name"), headline->state, ansi_reset(), headline->text,
+        headline->level == HEADLINE_OK || (headline->busy && headline->level == HEADLINE_WARNING)
             ? " Nothing to do."
             : "");
-    if (verdict->advice[0] != '\0') {
-        fprintf(out, "%s\n", verdict->advice);
+    if (headline->advice[0] != '\0') {
+        fprintf(out, "%s\n", headline->advice);
     }
 }
 
@@ -357,12 +357,12 @@ static void print_shadow_move(FILE *out, const json_t *group)
 }
 
 /* Prints the conditions that restrict failovers, such as shadow mode, a pause or maintenance. */
-static void print_move_restrictions(FILE *out, const json_t *group, const struct verdict *verdict)
+static void print_move_restrictions(FILE *out, const json_t *group)
 {
     const json_t *blocked = json_object_get(group, "blocked");
 
     print_shadow_move(out, group);
-    if (json_bool_at(group, "paused") && verdict->topic != VERDICT_PAUSE) {
+    if (json_bool_at(group, "paused")) {
         fprintf(
             out, "  %sPAUSED%s  %s\n    to do: baton resume %s, when the work is done\n",
             ansi_status_colour("paused"), ansi_reset(), json_text_at(group, "paused_why"),
@@ -373,7 +373,7 @@ static void print_move_restrictions(FILE *out, const json_t *group, const struct
             out, "  %sBLOCKED%s (%s) for %s\n", ansi_status_colour("blocked"), ansi_reset(),
             json_text_at(blocked, "name"), json_duration_text(blocked, "for_ms").text);
     }
-    status_print_maintenance(out, group, verdict->topic != VERDICT_MAINTENANCE);
+    status_print_maintenance(out, group, true);
 }
 
 /* ---- The current move, and why no move happens ---- */
@@ -512,13 +512,13 @@ static void print_group(FILE *out, const json_t *group)
 {
     const json_t *move = json_object_get(group, "move");
     const json_t *moves = json_object_get(group, "moves");
-    struct verdict verdict;
+    struct headline headline;
 
-    print_headline(out, group, &verdict);
+    print_headline(out, group, &headline);
     if (json_object_get(group, "unknown_why") != NULL) {
         return;
     }
-    print_move_restrictions(out, group, &verdict);
+    print_move_restrictions(out, group);
     print_nodes(out, group);
     print_resources(out, json_object_get(group, "nodes"));
     print_current_move(out, move);
@@ -530,10 +530,7 @@ static void print_group(FILE *out, const json_t *group)
         fprintf(out, "  why the service does not move\n");
         print_reasons(out, group, "    ");
     }
-    if (verdict.topic != VERDICT_FAILED_START) { /* no check tries a start */
-        print_readiness(
-            out, group, verdict.topic != VERDICT_READINESS && verdict.level != VERDICT_CRITICAL);
-    }
+    print_readiness(out, group, true);
     if (json_is_false(json_object_get(group, "has_fence")) && !json_bool_at(group, "shadow")) {
         fputs("  no fence: a dead server will need a person to confirm that it is off\n", out);
     }
@@ -621,13 +618,13 @@ static void print_wrapped_status(const struct args *args, const json_t *answer)
 
 int status_show_summary(const struct args *args)
 {
-    struct verdict verdict;
+    struct headline headline;
     int code;
     json_t *answer =
         client_request(args, client_new_request("GET /v1/groups/{group}", args->arg[0]), &code);
 
     if (answer != NULL) {
-        print_headline(stdout, json_object_get(answer, "group"), &verdict);
+        print_headline(stdout, json_object_get(answer, "group"), &headline);
     }
     json_decref(answer);
     return code;
@@ -635,12 +632,12 @@ int status_show_summary(const struct args *args)
 
 static void print_failover_blockers(const json_t *group)
 {
-    struct verdict verdict;
+    struct headline headline;
     struct wrap fold;
     FILE *out = wrap_open(&fold);
 
-    print_headline(out, group, &verdict);
-    print_move_restrictions(out, group, &verdict);
+    print_headline(out, group, &headline);
+    print_move_restrictions(out, group);
     print_current_move(out, json_object_get(group, "move"));
     print_wait(out, json_object_get(group, "waiting"));
     status_print_alert(out, group);

@@ -1,5 +1,6 @@
-/* Formats verdicts for monitoring systems: Nagios, PRTG and plain JSON. */
-#include "api/status/verdict_internal.h"
+#include "api/status/monitor.h"
+
+#include "api/status/problem_internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,18 +9,7 @@
 #define STATE_LOOKUP "baton.state" /* PRTG lookup in tools/monitoring/baton.state.ovl */
 #define NODE_LOOKUP  "baton.node"
 
-static const char *const level_names[] = {"ok", "warning", "critical", "unknown"};
 static const char *const level_words[] = {"OK", "WARNING", "CRITICAL", "UNKNOWN"};
-
-json_t *verdict_to_json(const json_t *group)
-{
-    struct verdict verdict;
-
-    verdict_compute(group, &verdict);
-    return json_pack(
-        "{s:s,s:b,s:s,s:s,s:s}", "level", level_names[verdict.level], "busy", verdict.busy, "state",
-        verdict.state, "text", verdict.text, "advice", verdict.advice);
-}
 
 /* Returns a new JSON array with the names of the nodes that are in maintenance. */
 static json_t *list_in_maintenance(const json_t *group)
@@ -50,29 +40,6 @@ static int count_in_maintenance(const json_t *group)
 static bool has_probe_latency(const json_t *probe)
 {
     return !member_is_true(probe, "resting") && json_object_get(probe, "age_ms") != NULL;
-}
-
-/* Returns the severity of a level for sorting. Warning and critical rank above unknown. */
-static int rank_severity(enum verdict_level level)
-{
-    return level == VERDICT_CRITICAL  ? 3
-           : level == VERDICT_WARNING ? 2
-           : level == VERDICT_OK      ? 0
-                                      : 1;
-}
-
-static enum verdict_level rate_problems(const json_t *problems)
-{
-    const json_t *problem;
-    size_t i;
-
-    json_array_foreach(problems, i, problem)
-    {
-        if (member_equals(problem, "level", level_names[VERDICT_CRITICAL])) {
-            return VERDICT_CRITICAL;
-        }
-    }
-    return json_array_size(problems) > 0 ? VERDICT_WARNING : VERDICT_OK;
 }
 
 /* Writes `text` as one line. Replaces '|', which starts the performance data in Nagios. */
@@ -116,18 +83,33 @@ static void write_performance_data(FILE *out, const json_t *group, bool alone)
     fprintf(out, " 'maintenance'=%d;;;0", count_in_maintenance(group));
 }
 
-static void write_headline(FILE *out, const json_t *group, const struct verdict *verdict)
+static void write_problem(FILE *out, const char *gap, const json_t *problem)
 {
-    char *headline = verdict_format_headline(group, verdict, true);
-
-    write_sanitized_line(out, headline);
-    free(headline);
+    fputs(gap, out);
+    write_sanitized_line(out, get_string(problem, "cause"));
+    fputc(' ', out);
+    write_sanitized_line(out, get_string(problem, "advice"));
 }
 
-/* Writes the headlines of the groups with problems, worst first, and the problems of a pool; or
+static void write_headline(FILE *out, const json_t *group)
+{
+    char *line = headline_format(group, true);
+    json_t *omitted = headline_list_omitted(group), *problem;
+    size_t i;
+
+    write_sanitized_line(out, line);
+    json_array_foreach(omitted, i, problem)
+    {
+        write_problem(out, " // Also: ", problem);
+    }
+    json_decref(omitted);
+    free(line);
+}
+
+/* Writes the headlines of the groups with problems, worst first, and the problems of the daemon; or
  * that all groups are served. */
 static void write_headlines(
-    FILE *out, const json_t *groups, const json_t *problems, const struct verdict *verdict,
+    FILE *out, const json_t *groups, const json_t *problems, const struct headline *headline,
     size_t count)
 {
     const json_t *problem;
@@ -137,39 +119,36 @@ static void write_headlines(
 
     for (bad = 3; bad > 0; bad--) {
         for (i = 0; i < count; i++) {
-            if (rank_severity(verdict[i].level) == bad) {
+            if (headline_rank(headline[i].level) == bad) {
                 fputs(gap, out);
-                write_headline(out, json_array_get(groups, i), &verdict[i]);
+                write_headline(out, json_array_get(groups, i));
                 gap = " // ";
             }
         }
     }
     json_array_foreach(problems, i, problem)
     {
-        fputs(gap, out);
-        write_sanitized_line(out, get_string(problem, "text"));
-        fputc(' ', out);
-        write_sanitized_line(out, get_string(problem, "advice"));
+        write_problem(out, gap, problem);
         gap = " // ";
     }
     if (gap[0] != '\0') {
         return;
     }
     if (count == 1) {
-        write_headline(out, json_array_get(groups, 0), &verdict[0]);
+        write_headline(out, json_array_get(groups, 0));
     } else {
         fprintf(out, "%zu groups are served", count);
     }
 }
 
 static void write_nagios(
-    FILE *out, const json_t *groups, const json_t *problems, const struct verdict *verdict,
-    size_t count, enum verdict_level level)
+    FILE *out, const json_t *groups, const json_t *problems, const struct headline *headline,
+    size_t count, enum headline_level level)
 {
     size_t i;
 
     fprintf(out, "BATON %s - ", level_words[level]);
-    write_headlines(out, groups, problems, verdict, count);
+    write_headlines(out, groups, problems, headline, count);
     fputs(" |", out);
     for (i = 0; i < count; i++) {
         write_performance_data(out, json_array_get(groups, i), count == 1);
@@ -203,13 +182,13 @@ static int get_prtg_state(const json_t *node)
     return i;
 }
 
-static void add_group_channels(json_t *result, const json_t *group, const struct verdict *verdict)
+static void add_group_channels(json_t *result, const json_t *group, const struct headline *headline)
 {
     const json_t *item;
     int failed = 0;
     size_t i;
 
-    add_prtg_channel(result, "State", "Custom", STATE_LOOKUP, json_integer((int)verdict->level));
+    add_prtg_channel(result, "State", "Custom", STATE_LOOKUP, json_integer((int)headline->level));
     if (json_object_get(group, "unknown_why") != NULL) {
         return;
     }
@@ -254,14 +233,14 @@ static void write_json_line(FILE *out, json_t *object)
 
 /* Returns the Nagios summary line as a JSON string, for the PRTG sensor's message. */
 static json_t *headlines_to_json(
-    const json_t *groups, const json_t *problems, const struct verdict *verdict, size_t count)
+    const json_t *groups, const json_t *problems, const struct headline *headline, size_t count)
 {
     char *text;
     size_t len;
     FILE *out = open_memstream(&text, &len);
     json_t *string;
 
-    write_headlines(out, groups, problems, verdict, count);
+    write_headlines(out, groups, problems, headline, count);
     fclose(out);
     string = json_string(text);
     free(text);
@@ -269,121 +248,123 @@ static json_t *headlines_to_json(
 }
 
 static void write_prtg(
-    FILE *out, const json_t *groups, const json_t *problems, const struct verdict *verdict,
+    FILE *out, const json_t *groups, const json_t *problems, const struct headline *headline,
     size_t count)
 {
     json_t *result = json_array();
     size_t i;
 
     if (count == 1) {
-        add_group_channels(result, json_array_get(groups, 0), verdict);
+        add_group_channels(result, json_array_get(groups, 0), headline);
     }
     for (i = 0; i < count && count > 1; i++) {
         add_prtg_channel(
             result, get_string(json_array_get(groups, i), "name"), "Custom", STATE_LOOKUP,
-            json_integer((int)verdict[i].level));
+            json_integer((int)headline[i].level));
     }
     if (problems != NULL) {
         add_prtg_channel(
             result, "Controllers", "Custom", STATE_LOOKUP,
-            json_integer((int)rate_problems(problems)));
+            json_integer((int)headline_rate(problems)));
     }
     write_json_line(
         out, json_pack(
                  "{s:{s:o,s:o}}", "prtg", "result", result, "text",
-                 headlines_to_json(groups, problems, verdict, count)));
+                 headlines_to_json(groups, problems, headline, count)));
 }
 
 /* ---- JSON, and public functions -------------------------------------------------------------- */
 
 static void write_json(
-    FILE *out, const json_t *groups, const json_t *problems, const struct verdict *verdict,
-    size_t count, enum verdict_level level)
+    FILE *out, const json_t *groups, const json_t *problems, const struct headline *headline,
+    size_t count, enum headline_level level)
 {
     json_t *list = json_array();
     size_t i;
 
     for (i = 0; i < count; i++) {
         const json_t *group = json_array_get(groups, i);
-        char *text = verdict_format_headline(group, &verdict[i], false);
+        char *text = headline_format(group, false);
 
         json_array_append_new(
-            list, json_pack(
-                      "{s:s,s:s,s:s,s:s,s:o}", "name", get_string(group, "name"), "level",
-                      level_names[verdict[i].level], "text", text, "advice", verdict[i].advice,
-                      "maintenance", list_in_maintenance(group)));
+            list,
+            json_pack(
+                "{s:s,s:s,s:s,s:s,s:o,s:o}", "name", get_string(group, "name"), "level",
+                headline_level_name(headline[i].level), "text", text, "advice", headline[i].advice,
+                "maintenance", list_in_maintenance(group), "problems", problem_list(group)));
         free(text);
     }
     write_json_line(
         out, json_pack(
-                 "{s:s,s:o,s:o,s:o*}", "level", level_names[level], "text",
-                 headlines_to_json(groups, problems, verdict, count), "groups", list, "problems",
+                 "{s:s,s:o,s:o,s:o*}", "level", headline_level_name(level), "text",
+                 headlines_to_json(groups, problems, headline, count), "groups", list, "problems",
                  json_deep_copy(problems)));
 }
 
-bool verdict_parse_format(const char *name, enum verdict_format *format)
+bool monitor_parse_format(const char *name, enum monitor_format *format)
 {
     static const char *const names[] = {"nagios", "prtg", "json"};
     int i;
 
     for (i = 0; i < 3; i++) {
         if (strcmp(name, names[i]) == 0) {
-            *format = (enum verdict_format)i;
+            *format = (enum monitor_format)i;
             return true;
         }
     }
     return false;
 }
 
-char *verdict_format_check(
-    const json_t *status, enum verdict_format format, enum verdict_level *level)
+char *monitor_format_check(
+    const json_t *status, enum monitor_format format, enum headline_level *level)
 {
     const json_t *groups = json_object_get(status, "groups");
-    const json_t *problems = json_object_get(json_object_get(status, "controllers"), "problems");
+    const json_t *problems = json_object_get(status, "problems");
     size_t count = json_array_size(groups), i;
-    struct verdict *verdict = calloc(count + 1, sizeof verdict[0]);
+    struct headline *headline = calloc(count + 1, sizeof headline[0]);
     char *text;
     size_t len;
     FILE *out = open_memstream(&text, &len);
 
-    *level = count == 0 ? VERDICT_UNKNOWN : rate_problems(problems);
+    *level = count == 0 ? HEADLINE_UNKNOWN : headline_rate(problems);
     for (i = 0; i < count; i++) {
-        verdict_compute(json_array_get(groups, i), &verdict[i]);
-        if (rank_severity(verdict[i].level) > rank_severity(*level)) {
-            *level = verdict[i].level;
+        headline_compute(json_array_get(groups, i), &headline[i]);
+        if (headline_rank(headline[i].level) > headline_rank(*level)) {
+            *level = headline[i].level;
         }
     }
-    if (format == VERDICT_NAGIOS) {
-        write_nagios(out, groups, problems, verdict, count, *level);
-    } else if (format == VERDICT_PRTG) {
-        write_prtg(out, groups, problems, verdict, count);
+    if (format == MONITOR_NAGIOS) {
+        write_nagios(out, groups, problems, headline, count, *level);
+    } else if (format == MONITOR_PRTG) {
+        write_prtg(out, groups, problems, headline, count);
     } else {
-        write_json(out, groups, problems, verdict, count, *level);
+        write_json(out, groups, problems, headline, count, *level);
     }
-    free(verdict);
+    free(headline);
     fclose(out);
     return text;
 }
 
-char *verdict_format_error(enum verdict_level level, const char *why, enum verdict_format format)
+char *monitor_format_error(enum headline_level level, const char *why, enum monitor_format format)
 {
     char *text;
     size_t len;
     FILE *out = open_memstream(&text, &len);
     json_t *result = json_array();
 
-    if (format == VERDICT_NAGIOS) {
+    if (format == MONITOR_NAGIOS) {
         fprintf(out, "BATON %s - ", level_words[level]);
         write_sanitized_line(out, why);
         fputc('\n', out);
-    } else if (format == VERDICT_PRTG && level != VERDICT_UNKNOWN) {
+    } else if (format == MONITOR_PRTG && level != HEADLINE_UNKNOWN) {
         add_prtg_channel(result, "State", "Custom", STATE_LOOKUP, json_integer((int)level));
         write_json_line(out, json_pack("{s:{s:O,s:s}}", "prtg", "result", result, "text", why));
-    } else if (format == VERDICT_PRTG) {
+    } else if (format == MONITOR_PRTG) {
         write_json_line(out, json_pack("{s:{s:i,s:s}}", "prtg", "error", 1, "text", why));
     } else {
         write_json_line(
-            out, json_pack("{s:s,s:s,s:[]}", "level", level_names[level], "text", why, "groups"));
+            out, json_pack(
+                     "{s:s,s:s,s:[]}", "level", headline_level_name(level), "text", why, "groups"));
     }
     json_decref(result);
     fclose(out);

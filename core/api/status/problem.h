@@ -1,0 +1,20 @@
+/* The one list of what is wrong with a group. The headline, `baton check`, the page, the metrics
+ * and the messages all read it. The schema Problem in http/openapi.json describes an entry. */
+#ifndef BATON_API_STATUS_PROBLEM_H
+#define BATON_API_STATUS_PROBLEM_H
+
+#include <jansson.h>
+
+/* Returns a new reference to all problems of `group`, a result of control_json_status, worst first:
+ * [{"code","subject","item","severity","cause","advice",…}]. The first three identify a problem.
+ * The list is derived from the other keys, unless the status has it already. */
+json_t *problem_list(const json_t *group);
+
+/* Inserts `problem` into `problems`, after those that are at least as severe. Steals it. */
+void problem_insert(json_t *problems, json_t *problem);
+
+/* Returns a new array with the names of the standbys that are ready: they are healthy, their
+ * periodic checks have run, and none of those stands in the way of a takeover. */
+json_t *problem_list_ready(const json_t *group);
+
+#endif
