@@ -69,6 +69,8 @@ struct control_setup {
     void (*retry_logins)(void *arg);
     /* Returns the current configuration. May be NULL. */
     const struct config *(*get_config)(void *arg);
+    /* Returns a new array with the daemon's own problems, worst first. May be NULL. */
+    json_t *(*list_problems)(void *arg);
     void *reload_arg;             /* `arg` of the functions above */
     const struct config_api *api; /* <api> settings; borrowed until control_reload */
     const char *state_directory;  /* holds the API's certificate and tokens */

@@ -1,9 +1,9 @@
-/* Turns the many events of the groups into few incidents, and says when a message is due. No I/O.
+/* Turns the problems of the groups into few incidents, and says when a message is due. No I/O.
  *
- *   failure   the service is down, or Baton repairs, fails over or is blocked. A message at its
- *             beginning, one at its end, and one in between if a person must act
- *   risk      the service runs, but could not fail over. Likewise, if it lasts. The server of a
- *             failure is no new risk: the failure's last message has said that it needs a repair
+ *   failure   a problem of the service lasts, or Baton acts on it. A message at its beginning, one
+ *             at its end, and one in between if it worsens
+ *   risk      the warnings about one server. A message when one has lasted, and when that ends.
+ *             A warning that a failure's message has listed gets none of its own
  *   planned   an operator's work, a failback or a policy's planned move. One message afterwards
  *
  * Groups share an incident if it is about the same server. The open incidents are a JSON array,
@@ -21,8 +21,9 @@ void incident_add_record(
     json_t *incidents, const struct controller *controller, const struct group_record *record,
     int64_t wall_ms);
 
-/* Updates the incidents from the group's status. Call it at least every 5 s. */
-void incident_update(json_t *incidents, const struct controller *controller, struct world *world);
+/* Updates the incidents from the group's list of problems. Call it at least every 5 s. */
+void incident_update(
+    json_t *incidents, const struct controller *controller, struct world *world, bool in_pool);
 
 /* Notes in its incidents that this daemon no longer guards the group. They then end. */
 void incident_remove_group(json_t *incidents, const char *group);
@@ -35,7 +36,7 @@ void incident_import(json_t *incidents, const char *group, const json_t *exporte
 /* Removes the group from its incidents, without a message. */
 void incident_forget_group(json_t *incidents, const char *group);
 
-/* Returns true if the group has a failure or planned work. */
+/* Returns true if the group has a failure, even a suspected one, or planned work. */
 bool incident_has_group(const json_t *incidents, const char *group);
 
 /* Returns a new array of the messages that are due, and removes the incidents that have ended. */

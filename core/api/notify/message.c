@@ -25,16 +25,38 @@ json_t *message_new(
         date_format(wall_ms, false, time), "wall_ms", (json_int_t)wall_ms);
 }
 
+/* Prints the problems that the headline leaves out. Returns true if one of them has this cause. */
+static bool print_problems(FILE *out, const json_t *now, const char *cause)
+{
+    const json_t *problem;
+    bool has_cause = false;
+    size_t i;
+
+    json_array_foreach(json_object_get(now, "problems"), i, problem)
+    {
+        const char *text = json_text_at(problem, "cause");
+
+        if (strcmp(json_text_at(problem, "severity"), "advice") != 0 &&
+            strstr(json_text_at(now, "headline"), text) == NULL) {
+            fprintf(out, "  Problem: %s %s\n", text, json_text_at(problem, "advice"));
+            has_cause = has_cause || strstr(text, cause) != NULL;
+        }
+    }
+    return has_cause;
+}
+
 static void print_group(FILE *out, const json_t *group, const char *phase)
 {
     const json_t *actions = json_object_get(group, "actions"), *action;
-    const char *headline = json_text_at(group, "headline"), *cause = json_text_at(group, "cause");
-    bool is_end = strcmp(phase, "end") == 0;
+    const json_t *now = json_object_get(group, "now");
+    const char *headline = json_text_at(now, "headline"), *cause = json_text_at(group, "cause");
+    bool is_end = strcmp(phase, "end") == 0, has_cause;
     char span[64];
     size_t i;
 
     fprintf(out, "%s\n", headline);
-    if (is_end || strstr(headline, cause) == NULL) {
+    has_cause = print_problems(out, now, cause) || strstr(headline, cause) != NULL;
+    if (is_end || !has_cause) {
         fprintf(out, "  Cause: %s\n", cause);
     }
     if (is_end || json_array_size(actions) > 0) {
@@ -55,6 +77,27 @@ static void print_group(FILE *out, const json_t *group, const char *phase)
     }
 }
 
+/* An incident of a group that was stopped or removed ends without a check that has passed. */
+static const char *choose_label(const json_t *incident, const char *phase)
+{
+    const char *name;
+    json_t *group;
+
+    if (strcmp(phase, "update") == 0) {
+        return "resolved in part: ";
+    }
+    if (strcmp(phase, "end") != 0) {
+        return json_int_at(incident, "urgency") > 0 ? "ACTION NEEDED: " : "";
+    }
+    json_object_foreach(json_object_get(incident, "groups"), name, group)
+    {
+        if (!json_bool_at(json_object_get(group, "now"), "served")) {
+            return "closed: ";
+        }
+    }
+    return "resolved: ";
+}
+
 static char *format_subject(const json_t *incident, const char *phase, const char *names)
 {
     const json_t *first =
@@ -67,10 +110,7 @@ static char *format_subject(const json_t *incident, const char *phase, const cha
     }
     server = strcmp(server, names) != 0 ? server : "";
     return text_format_alloc(
-        "%s: %s%s%s%s%s", names,
-        strcmp(phase, "end") == 0              ? "resolved: "
-        : json_int_at(incident, "urgency") > 0 ? "ACTION NEEDED: "
-                                               : "",
+        "%s: %s%s%s%s%s", names, choose_label(incident, phase),
         is_risk ? "a failover is at risk" : "a failure",
         server[0] == '\0' ? ""
         : is_risk         ? " because of "
@@ -83,10 +123,10 @@ static char *format_subject(const json_t *incident, const char *phase, const cha
 
 json_t *message_describe(const json_t *incident, const char *phase, int64_t wall_ms)
 {
-    json_t *groups = json_object_get(incident, "groups"), *group, *message;
+    json_t *groups = json_object_get(incident, "groups"), *group, *ended, *message;
     char names[512] = "", count[32], began[DATE_SIZE], *body, *subject;
     const char *name;
-    size_t len, omitted = 0;
+    size_t i, len, omitted = 0;
     FILE *out = open_memstream(&body, &len);
 
     json_object_foreach(groups, name, group)
@@ -98,6 +138,10 @@ json_t *message_describe(const json_t *incident, const char *phase, int64_t wall
         } else {
             omitted++;
         }
+    }
+    json_array_foreach(json_object_get(incident, "ended"), i, ended)
+    {
+        fprintf(out, "This problem has ended: %s\n", json_string_value(ended));
     }
     if (omitted > 0) {
         fprintf(out, "For %zu more groups, see: baton status\n", omitted);

@@ -1,5 +1,5 @@
 /* A message for the receivers of <notify>, as JSON: {"phase","subject","why","group","wall_ms"}.
- * The phase is "begin", "action", "end", "planned" or "test"; "why" is the body. */
+ * The phase is "begin", "action", "update", "end", "planned" or "test"; "why" is the body. */
 #ifndef BATON_API_NOTIFY_MESSAGE_H
 #define BATON_API_NOTIFY_MESSAGE_H
 

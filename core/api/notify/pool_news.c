@@ -1,21 +1,16 @@
 #include "api/notify/pool_news.h"
 
+#include "api/notify/daemon_news.h"
 #include "api/notify/incident.h"
-#include "api/notify/message.h"
-#include "base/text.h"
 #include "base/text_json.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define INCIDENTS MIRROR_SHARED "incidents/"
-#define PROBLEMS  MIRROR_SHARED "problems"
+#define INCIDENTS  MIRROR_SHARED "incidents/"
+#define PROBLEMS   MIRROR_SHARED "problems"
 
-#define DELAY_MS                                                                                   \
-    30000                /* a restart of a member, or a reload of one after another, is no problem \
-                          */
-#define QUIET_MS   10000 /* without the problem, before its last message */
-#define CONTACT_MS 2500  /* less than the delay of an incident's first message */
+#define CONTACT_MS 2500 /* less than the delay of an incident's first message */
 
 struct pool_news {
     const struct roster *roster;
@@ -23,7 +18,7 @@ struct pool_news {
     json_t *awaited; /* by group: since when its incidents are being read */
     json_t *adopted; /* the set of groups whose incidents are in `incidents` */
     /* The keys of the following objects are the subjects of problems. */
-    json_t *own, *own_since;       /* this member's problem with etcd; see announce_changes */
+    json_t *own, *own_since;       /* this member's problem with etcd; see daemon_news_announce */
     json_t *shared, *shared_since; /* the others; `shared` is NULL unless this member reports */
     int64_t passive_ms;            /* when this member last was not the reporter */
 };
@@ -91,58 +86,6 @@ static bool may_report_incidents(const struct pool_news *news)
 
 /* ---- The problems of the pool ---- */
 
-static json_t *describe_problem(const json_t *problem, bool has_ended, int64_t wall_ms)
-{
-    const char *name = json_text_at(problem, "subject"), *text = json_text_at(problem, "text");
-    char *subject = text_format_alloc(
-        "controllers: %sa failover is at risk%s%s", has_ended ? "resolved: " : "",
-        name[0] != '\0' ? " because of " : "", name);
-    char *body = has_ended ? text_format_alloc("This problem has ended: %s", text)
-                           : text_format_alloc("%s\n%s", text, json_text_at(problem, "advice"));
-    json_t *message = message_new(has_ended ? "end" : "begin", subject, body, "", wall_ms);
-
-    free(subject);
-    free(body);
-    return message;
-}
-
-/* Adds a message for each lasting difference between the `current` and the `announced` problems,
- * and updates the latter. `since` has the time at which each difference appeared. */
-static void announce_changes(
-    struct world *world, json_t *current, json_t *announced, json_t *since, json_t *messages)
-{
-    json_t *all = json_copy(announced), *before = json_copy(since), *problem;
-    int64_t now_ms = world_now_ms(world);
-    const char *subject;
-
-    json_object_update(all, current);
-    json_object_clear(since);
-    json_object_foreach(all, subject, problem)
-    {
-        bool has_ended = json_object_get(current, subject) == NULL;
-        bool is_new = json_object_get(announced, subject) == NULL;
-        const json_t *began = json_object_get(before, subject);
-        int64_t began_ms = began != NULL ? json_integer_value(began) : now_ms;
-
-        if (!has_ended && !is_new) {
-            continue;
-        }
-        if (now_ms - began_ms < (has_ended ? QUIET_MS : DELAY_MS)) {
-            json_object_set_new(since, subject, json_integer(began_ms));
-            continue;
-        }
-        json_array_append_new(
-            messages, describe_problem(problem, has_ended, world->ops->wall_ms(world)));
-        if (has_ended) {
-            json_object_del(announced, subject);
-        } else {
-            json_object_set(announced, subject, problem);
-        }
-    }
-    json_decref(before);
-    json_decref(all);
-}
-
 static void stop_reporting(struct pool_news *news)
 {
     json_decref(news->shared);
@@ -162,7 +105,7 @@ static void report_shared(struct pool_news *news, json_t *current, json_t *messa
         news->shared = json_object();
         json_object_update(news->shared, mirror_get(mirror, PROBLEMS));
     }
-    announce_changes(news->roster->world, current, news->shared, news->shared_since, messages);
+    daemon_news_announce(news->roster->world, current, news->shared, news->shared_since, messages);
     mirror_put(mirror, PROBLEMS, json_object_size(news->shared) > 0 ? news->shared : NULL, 0);
 }
 
@@ -178,7 +121,7 @@ static void report_problems(struct pool_news *news, json_t *messages)
 
         json_object_set(is_own ? own : shared, json_text_at(problem, "subject"), problem);
     }
-    announce_changes(news->roster->world, own, news->own, news->own_since, messages);
+    daemon_news_announce(news->roster->world, own, news->own, news->own_since, messages);
     if (json_object_size(own) == 0 && roster_is_reporter(news->roster)) {
         report_shared(news, shared, messages);
     } else {

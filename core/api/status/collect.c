@@ -131,10 +131,12 @@ static json_t *describe_locally(const struct control *control, const char *name)
 
 json_t *collect_list_problems(const struct control *control, const json_t *pool)
 {
-    json_t *problems = json_array(), *problem;
+    const struct control_setup *setup = &control->setup;
+    json_t *problems =
+        setup->list_problems != NULL ? setup->list_problems(setup->reload_arg) : json_array();
+    json_t *problem;
     size_t i;
 
-    (void)control;
     json_array_foreach(json_object_get(pool, "problems"), i, problem)
     {
         problem_insert(problems, json_incref(problem));

@@ -125,8 +125,17 @@ const char *controller_format_outage(int64_t outage_ms, char *text, size_t size)
     return text;
 }
 
-/* Dates the beginning of an outage by the first failed probe, long before the failure counts. A
- * server that has fallen silent did so, on average, half an interval before that probe was sent. */
+/* Notes the node's last good answer. An old result of a probe does not prove service up to now. */
+static void track_answer(struct controller *c, int node)
+{
+    int64_t answer_ms = service_last_answer_ms(c->group, &c->group->node[node]);
+
+    if (answer_ms > c->availability.served_ms) {
+        c->availability.served_ms = answer_ms;
+    }
+}
+
+/* An outage begins at the last good answer before the first failed probe was sent. */
 static void track_beginning(struct controller *c, const struct controller_service *service)
 {
     struct availability *a = &c->availability;
@@ -136,13 +145,12 @@ static void track_beginning(struct controller *c, const struct controller_servic
     for (int i = 0; i < g->rules.n_probes; i++) {
         const struct policy_probe *probe = &policy_definition(c->policy)->probe[i];
         const struct group_health *health = &n->health.probe[i];
-        int64_t took_ms = health->latency_us / 1000;
+        int64_t sent_ms = health->seen_ms - health->latency_us / 1000;
 
         if ((g->rules.probe[i].own || g->rules.probe[i].needed) && health->last == GROUP_FAIL &&
             !health->resting) {
             if (!a->is_failing) {
-                a->served_ms = health->seen_ms - took_ms -
-                               (took_ms >= probe->timeout_ms / 2 ? probe->every_ms / 2 : 0);
+                a->served_ms = sent_ms < a->served_ms ? sent_ms : a->served_ms;
                 a->is_measured = a->is_measured && probe->confirmable;
             }
             a->is_failing = true;
@@ -153,30 +161,33 @@ static void track_beginning(struct controller *c, const struct controller_servic
         a->is_failing = a->is_proven = false;
         a->is_measured = a->server != GROUP_NOBODY && service_answers(g, n);
     }
-    a->served_ms = a->is_failing ? a->served_ms : g->now_ms;
+    if (!a->is_failing) {
+        track_answer(c, a->server);
+    }
 }
 
 static void track_outage(struct controller *c, const struct controller_service *service)
 {
     struct availability *a = &c->availability;
     const struct group *g = c->group;
+    bool is_up = service->level == SERVICE_UP;
+    bool answers_in_doubt =
+        service->level == SERVICE_IN_DOUBT && service_answers(g, &g->node[service->node]);
 
-    if (g->wanted == GROUP_WANT_STOPPED || (service->is_partial && !a->down)) {
+    if (g->wanted == GROUP_WANT_STOPPED) {
         a->served_ms = g->now_ms;
-        a->is_measured = a->is_measured && g->wanted != GROUP_WANT_STOPPED;
+        a->is_measured = false;
+    } else if (service->is_partial && !a->down) {
+        track_answer(c, service->node);
     } else if (a->level == SERVICE_UP) {
         track_beginning(c, service);
-    } else if (
-        !a->down && service->level == SERVICE_IN_DOUBT &&
-        service_answers(g, &g->node[service->node])) {
-        a->served_ms = a->is_failing ? a->served_ms : g->now_ms;
+    } else if (answers_in_doubt && !a->down && !a->is_failing) {
+        track_answer(c, service->node);
     }
     a->is_proven = a->is_proven || service->level == SERVICE_DOWN;
-    if (service->level >= SERVICE_UNREACHABLE) {
+    if (!is_up && !answers_in_doubt) {
         a->answered_ms = 0;
-    } else if (
-        a->answered_ms == 0 &&
-        (service->level == SERVICE_UP || service_answers(g, &g->node[service->node]))) {
+    } else if (a->answered_ms == 0) {
         a->answered_ms = g->now_ms;
     }
 }

@@ -131,6 +131,9 @@ struct availability {
 
 /* Returns true if some probes connect to the service as a client does, and all have just passed. */
 bool service_answers(const struct group *g, const struct group_node *n);
+/* Returns when one of those probes last passed, or 0. Without such probes it returns the present.
+ */
+int64_t service_last_answer_ms(const struct group *g, const struct group_node *n);
 
 struct hook_queue {
     struct hook_call *call; /* the queue; the hooks of the first entry are running */

@@ -52,6 +52,18 @@ bool service_answers(const struct group *g, const struct group_node *n)
     return passed;
 }
 
+int64_t service_last_answer_ms(const struct group *g, const struct group_node *n)
+{
+    int64_t last_ms = -1;
+
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        if (is_client_probe(g, n, i) && n->health.probe[i].passed_ms > last_ms) {
+            last_ms = n->health.probe[i].passed_ms;
+        }
+    }
+    return last_ms >= 0 ? last_ms : g->now_ms;
+}
+
 /* Returns for how long the probe has been running or retried without passing. */
 static int64_t probe_pending_ms(const struct controller *c, int node, int probe)
 {

@@ -181,6 +181,13 @@ static void retry_logins(void *arg)
     live_set_config(daemon->live, daemon->config->config);
 }
 
+static json_t *list_problems(void *arg)
+{
+    const struct daemon *daemon = arg;
+
+    return notifier_list_problems(daemon->notifier);
+}
+
 static const struct config *get_config(void *arg)
 {
     const struct daemon *daemon = arg;
@@ -204,6 +211,7 @@ static enum baton_err open_api(struct daemon *daemon, struct baton_error *error)
         .dry_run = daemon_dry_run,
         .retry_logins = retry_logins,
         .get_config = get_config,
+        .list_problems = list_problems,
         .reload_arg = daemon,
         .api = &config->api,
         .state_directory = config->state_directory,

@@ -143,6 +143,8 @@ struct notifier *notifier_new(struct daemon *daemon);
 void notifier_free(struct notifier *n); /* accepts NULL, as does the next function */
 void notifier_add_record(
     struct notifier *n, const struct controller *controller, const struct group_record *record);
+/* Returns a new array with a problem for each receiver whose last delivery has failed. */
+json_t *notifier_list_problems(const struct notifier *n);
 void notifier_remove_group(struct notifier *n, const char *group);
 
 /* ---- heartbeat.c ---- */

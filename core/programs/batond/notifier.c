@@ -1,5 +1,6 @@
 /* Sends the messages of <notify>. Each receiver has a queue, whose first message is tried until it
  * is delivered. The queues and the open incidents are saved, and so survive a restart. */
+#include "api/notify/daemon_news.h"
 #include "api/notify/incident.h"
 #include "api/notify/message.h"
 #include "api/notify/pool_news.h"
@@ -14,12 +15,15 @@
 #define SCAN_TICKS   5 /* a group without an incident is looked at this often */
 #define RETRY_MS     5000
 #define RETRY_MAX_MS 60000
+#define LASTING_MS   30000 /* the other receivers hear of no shorter failure of a delivery */
+#define KEY_SIZE     24
 #define KEEP_MS      (INT64_C(3) * 24 * 3600 * 1000)
 #define QUEUE_MAX    100
 
 struct sender {
     struct notifier *notifier;
-    json_t *queue; /* while its first message is being sent */
+    json_t *queue;      /* while its first message is being sent */
+    char key[KEY_SIZE]; /* of that queue */
     uint64_t request;
     int failures;
     int64_t next_ms;
@@ -33,6 +37,8 @@ struct notifier {
     struct pool_news *pool_news; /* NULL without a pool */
     json_t *problems;            /* what `pool_news` has announced about this member */
     json_t *queues;              /* by a hash of the receiver's address, which may be secret */
+    json_t *errors; /* by the same hash: {"why","since_ms"}, until a delivery succeeds */
+    json_t *undelivered, *undelivered_since; /* see daemon_news_announce */
     struct sender sender[CONFIG_RECEIVERS_MAX];
     unsigned ticks;
 };
@@ -41,7 +47,8 @@ struct notifier {
 static void save_state(const struct notifier *n)
 {
     json_t *state = json_pack(
-        "{s:O,s:O,s:O}", "incidents", n->incidents, "problems", n->problems, "queues", n->queues);
+        "{s:O,s:O,s:O,s:O}", "incidents", n->incidents, "problems", n->problems, "queues",
+        n->queues, "undelivered", n->undelivered);
     char *draft = text_format_alloc("%s.new", n->file);
 
     if (json_dump_file(state, draft, 0) != 0 || rename(draft, n->file) != 0) {
@@ -51,21 +58,101 @@ static void save_state(const struct notifier *n)
     json_decref(state);
 }
 
+static const char *format_key(const struct config_receiver *receiver, char key[KEY_SIZE])
+{
+    snprintf(key, KEY_SIZE, "%llx", (unsigned long long)text_hash(TEXT_HASH, receiver->target));
+    return key;
+}
+
 static json_t *get_queue(struct notifier *n, const struct config_receiver *receiver)
 {
-    char key[24];
+    char key[KEY_SIZE];
 
-    snprintf(key, sizeof key, "%llx", (unsigned long long)text_hash(TEXT_HASH, receiver->target));
+    format_key(receiver, key);
     if (!json_is_array(json_object_get(n->queues, key))) {
         json_object_set_new(n->queues, key, json_array());
     }
     return json_object_get(n->queues, key);
 }
 
+static void note_error(struct sender *sender, const char *why)
+{
+    struct notifier *n = sender->notifier;
+    json_int_t now_ms = world_now_ms(n->daemon->world);
+
+    json_object_update_missing_new(
+        n->errors, json_pack("{s:{s:I}}", sender->key, "since_ms", now_ms));
+    json_object_set_new(json_object_get(n->errors, sender->key), "why", text_to_json(why));
+}
+
+static const json_t *find_error(const struct notifier *n, const struct config_receiver *receiver)
+{
+    char key[KEY_SIZE];
+
+    return json_object_get(n->errors, format_key(receiver, key));
+}
+
+/* The URL of a webhook is secret, so the line of its element stands for it. */
+static json_t *describe_error(const struct config_receiver *receiver, const json_t *error)
+{
+    json_t *subject = strcmp(receiver->program, "notify-mail") == 0
+                          ? text_to_json(receiver->target)
+                          : json_sprintf("the webhook in line %d", receiver->line);
+    json_t *cause = json_sprintf(
+        "A message to %s could not be delivered: %s.", json_string_value(subject),
+        json_text_at(error, "why"));
+
+    return json_pack(
+        "{s:s,s:o,s:s,s:o,s:s}", "code", DAEMON_NEWS_UNDELIVERED, "subject", subject, "severity",
+        "warning", "cause", cause, "advice",
+        "Repair the receiver, or correct <notify> and reload. To try it: baton hooks test notify");
+}
+
+json_t *notifier_list_problems(const struct notifier *n)
+{
+    const struct config *config = n->daemon->config->config;
+    json_t *problems = json_array();
+
+    for (int i = 0; i < config->n_receivers; i++) {
+        const json_t *error = find_error(n, &config->receiver[i]);
+
+        if (error != NULL) {
+            json_array_append_new(problems, describe_error(&config->receiver[i], error));
+        }
+    }
+    return problems;
+}
+
+/* Adds the messages that tell the other receivers of one that can't be reached. */
+static void report_undelivered(struct notifier *n, json_t *messages)
+{
+    const struct config *config = n->daemon->config->config;
+    int64_t now_ms = world_now_ms(n->daemon->world);
+    json_t *current = json_object();
+
+    for (int i = 0; i < config->n_receivers && config->n_receivers > 1; i++) {
+        const json_t *error = find_error(n, &config->receiver[i]);
+
+        if (error != NULL) {
+            json_t *problem = describe_error(&config->receiver[i], error);
+            const char *subject = json_text_at(problem, "subject");
+            bool is_lasting = now_ms - json_int_at(error, "since_ms") >= LASTING_MS;
+
+            if (is_lasting || json_object_get(n->undelivered, subject) != NULL) {
+                json_object_set(current, subject, problem);
+            }
+            json_decref(problem);
+        }
+    }
+    daemon_news_announce(n->daemon->world, current, n->undelivered, n->undelivered_since, messages);
+    json_decref(current);
+}
+
 static void handle_failure(struct sender *sender, const char *why)
 {
     struct daemon *daemon = sender->notifier->daemon;
 
+    note_error(sender, why);
     if (sender->failures++ % 60 == 0) {
         daemon_log(
             daemon, WORLD_WARNING, NULL, "a message is not delivered, and will be sent later: %s",
@@ -89,6 +176,11 @@ static void on_sent(void *arg, uint64_t request, const struct world_result *resu
     daemon_log(
         sender->notifier->daemon, is_whole ? WORLD_INFO : WORLD_WARNING, NULL, "message sent: %s",
         is_whole ? json_text_at(json_array_get(sender->queue, 0), "subject") : result->detail);
+    if (is_whole) {
+        json_object_del(sender->notifier->errors, sender->key);
+    } else {
+        note_error(sender, result->detail);
+    }
     sender->failures = 0;
     json_array_remove(sender->queue, 0);
     save_state(sender->notifier);
@@ -109,12 +201,15 @@ static void send_next(struct notifier *n, int index, int64_t wall_ms)
     const struct config *config = n->daemon->config->config;
     struct sender *sender = &n->sender[index];
     json_t *queue = get_queue(n, &config->receiver[index]), *first = json_array_get(queue, 0);
+    /* The last message is kept, because only its delivery can end the receiver's problem. */
+    bool has_expired =
+        json_array_size(queue) > 1 && wall_ms - json_int_at(first, "wall_ms") > KEEP_MS;
     struct baton_error error;
 
     if (first == NULL || sender->request != 0 || is_sending(n, queue)) {
         return;
     }
-    if (json_array_size(queue) > QUEUE_MAX || wall_ms - json_int_at(first, "wall_ms") > KEEP_MS) {
+    if (json_array_size(queue) > QUEUE_MAX || has_expired) {
         daemon_log(
             n->daemon, WORLD_ALERT, NULL, "an undelivered message is dropped: %s",
             json_text_at(first, "subject"));
@@ -122,6 +217,7 @@ static void send_next(struct notifier *n, int index, int64_t wall_ms)
     } else if (world_now_ms(n->daemon->world) >= sender->next_ms) {
         sender->notifier = n;
         sender->queue = queue;
+        format_key(&config->receiver[index], sender->key);
         sender->request = message_send(
             n->daemon->live, config, &config->receiver[index], first, on_sent, sender, &error);
         if (sender->request == 0) {
@@ -146,12 +242,14 @@ static void advance(struct notifier *n)
         }
         if (n->ticks == 0 || (n->ticks + (unsigned)i) % SCAN_TICKS == 0 ||
             incident_has_group(n->incidents, name)) {
-            incident_update(n->incidents, daemon->controller[i], daemon->world);
+            incident_update(
+                n->incidents, daemon->controller[i], daemon->world, n->pool_news != NULL);
         }
     }
     n->ticks++;
     messages = n->pool_news != NULL ? pool_news_take_messages(n->pool_news, wall_ms)
                                     : incident_take_messages(n->incidents, wall_ms);
+    report_undelivered(n, messages);
     for (int i = 0; i < config->n_receivers; i++) {
         json_array_extend(get_queue(n, &config->receiver[i]), messages);
         n->sender[i].next_ms = json_array_size(messages) > 0 ? 0 : n->sender[i].next_ms;
@@ -209,6 +307,10 @@ struct notifier *notifier_new(struct daemon *daemon)
     n->incidents = json_is_array(incidents) ? json_incref(incidents) : json_array();
     n->problems = json_is_object(problems) ? json_incref(problems) : json_object();
     n->queues = json_is_object(queues) ? json_incref(queues) : json_object();
+    n->errors = json_object();
+    n->undelivered = json_object();
+    n->undelivered_since = json_object();
+    json_object_update(n->undelivered, json_object_get(state, "undelivered"));
     json_decref(state);
     if (daemon->presence != NULL) {
         json_array_clear(n->incidents); /* other members have continued them */
@@ -238,6 +340,9 @@ void notifier_free(struct notifier *n)
     json_decref(n->problems);
     json_decref(n->incidents);
     json_decref(n->queues);
+    json_decref(n->errors);
+    json_decref(n->undelivered);
+    json_decref(n->undelivered_since);
     free(n->file);
     free(n);
 }

@@ -2,7 +2,7 @@
  * of the decision table, and lasts until that node serves or the table selects another node. */
 #include "engine/group/internal.h"
 
-#define RESUMED      "batond was restarted during this move"
+#define RESUMED      "a new batond has taken over this move"
 
 #define RETRY_MAX_MS 900000 /* longest delay after a planned move that was vetoed or has failed */
 #define STAY_MS      600000 /* shortest stay after a move by the policy or an operator */

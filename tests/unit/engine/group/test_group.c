@@ -2187,7 +2187,7 @@ TEST(interrupted_failover_resumes_after_its_grant)
     s.trace[0] = '\0';
     fixture_boot(&s);
     fixture_advance(&s, 4000);
-    ck_traced("server02 Unknown → FailingOver: batond was restarted during this move");
+    ck_traced("server02 Unknown → FailingOver: a new batond has taken over this move");
     ck_traced("  start address on server02\n"
               "server02 FailingOver → Active");
     ck_assert_int_eq(s.group->epoch, 2);
@@ -2202,7 +2202,7 @@ TEST(interrupted_failback_resumes_after_its_grant)
     s.trace[0] = '\0';
     fixture_boot(&s);
     fixture_advance(&s, 4000);
-    ck_traced("server01 Unknown → FailingBack: batond was restarted during this move");
+    ck_traced("server01 Unknown → FailingBack: a new batond has taken over this move");
     ck_traced("server01 FailingBack → Active");
     ck_assert_int_eq(s.group->epoch, 3);
     fixture_end(&s);

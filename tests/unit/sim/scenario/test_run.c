@@ -183,7 +183,7 @@ TEST(move_resumes_after_the_daemon_is_killed_at_a_step)
         "at(step('start address', { on = 'server02' }), kill_daemon { restart = 5 }),\n"
         "expect.active('server02', { by = 90 }),\n"
         "expect.moves { exactly = 1 },\n"
-        "expect.logged 'batond was restarted during this move',");
+        "expect.logged 'a new batond has taken over this move',");
     ck_assert_ptr_nonnull(
         strstr(format_timeline(60, 90), " step: start address on server02 begins\n"));
     ck_assert_ptr_nonnull(strstr(

@@ -9,7 +9,7 @@ static json_t *open_failure(const char *server, int wall_ms)
 {
     return json_pack(
         "[{s:s,s:s,s:i,s:i,s:{s:{s:[]},s:{s:[]}}}]", "kind", "failure", "server", server,
-        "began_ms", wall_ms, "active_ms", wall_ms, "groups", "mail", "actions", "web", "actions");
+        "opened_ms", wall_ms, "active_ms", wall_ms, "groups", "mail", "actions", "web", "actions");
 }
 
 /* Expects one message with this subject, or none for "". */
@@ -36,6 +36,17 @@ static void hand_over(int64_t wall_ms)
     ck_assert_uint_eq(json_array_size(first), 0);
 }
 
+static void mark_served(json_t *incidents)
+{
+    const char *name;
+    json_t *entry;
+
+    json_object_foreach(json_object_get(json_array_get(incidents, 0), "groups"), name, entry)
+    {
+        json_object_set_new(entry, "now", json_pack("{s:b}", "served", true));
+    }
+}
+
 static void tear_down(void)
 {
     json_decref(first);
@@ -51,6 +62,7 @@ TEST_EACH(the_next_controller_reports_only_the_end, 2)
     second = _i == 0 ? json_array() : open_failure("", 59000);
     expect_message(first, 3000, "mail, web: a failure on server01");
     hand_over(60000);
+    mark_served(second);
     expect_message(second, 65000, "");
     expect_message(second, 75000, "mail, web: resolved: a failure on server01");
 }

@@ -1,0 +1,69 @@
+#include "api/notify/daemon_news.h"
+
+#include "api/notify/internal.h"
+#include "api/notify/message.h"
+#include "base/text.h"
+
+#define DELAY_MS 30000 /* a restart of a member, or a reload of one after another, is shorter */
+#define QUIET_MS 10000 /* without the problem, before its last message */
+
+static char *format_subject(const json_t *problem, bool has_ended)
+{
+    const char *name = json_text_at(problem, "subject"), *label = has_ended ? "resolved: " : "";
+
+    if (has_text(problem, "code", DAEMON_NEWS_UNDELIVERED)) {
+        return text_format_alloc("batond: %smessages do not reach %s", label, name);
+    }
+    return text_format_alloc(
+        "controllers: %sa failover is at risk%s%s", label, name[0] != '\0' ? " because of " : "",
+        name);
+}
+
+static json_t *describe_problem(const json_t *problem, bool has_ended, int64_t wall_ms)
+{
+    const char *text = json_text_at(problem, "cause");
+    char *subject = format_subject(problem, has_ended);
+    char *body = has_ended ? text_format_alloc("This problem has ended: %s", text)
+                           : text_format_alloc("%s\n%s", text, json_text_at(problem, "advice"));
+    json_t *message = message_new(has_ended ? "end" : "begin", subject, body, "", wall_ms);
+
+    free(subject);
+    free(body);
+    return message;
+}
+
+void daemon_news_announce(
+    struct world *world, json_t *current, json_t *announced, json_t *since, json_t *messages)
+{
+    json_t *all = json_copy(announced), *before = json_copy(since), *problem;
+    int64_t now_ms = world_now_ms(world);
+    const char *subject;
+
+    json_object_update(all, current);
+    json_object_clear(since);
+    json_object_foreach(all, subject, problem)
+    {
+        bool has_ended = json_object_get(current, subject) == NULL;
+        bool is_new =
+            !has_text(json_object_get(announced, subject), "code", json_text_at(problem, "code"));
+        const json_t *began = json_object_get(before, subject);
+        int64_t began_ms = began != NULL ? json_integer_value(began) : now_ms;
+
+        if (!has_ended && !is_new) {
+            continue;
+        }
+        if (now_ms - began_ms < (has_ended ? QUIET_MS : DELAY_MS)) {
+            json_object_set_new(since, subject, json_integer(began_ms));
+            continue;
+        }
+        json_array_append_new(
+            messages, describe_problem(problem, has_ended, world->ops->wall_ms(world)));
+        if (has_ended) {
+            json_object_del(announced, subject);
+        } else {
+            json_object_set(announced, subject, problem);
+        }
+    }
+    json_decref(before);
+    json_decref(all);
+}

@@ -1,0 +1,372 @@
+/* Follows failures and planned work. The list of problems says whether the service is in trouble.
+ * The group's events add what Baton has done, since a repair can be over before the list is read.
+ */
+#include "api/notify/internal.h"
+#include "base/date.h"
+
+#define SUSPECT_MS  7000   /* shorter trouble that ends without Baton sends no message */
+#define EXCUSED_MS  50000  /* the same during somebody's work; the message is out within a minute */
+#define GATHER_MS   3000   /* before the first message, so that other groups can join */
+#define RESULT_MS   10000  /* the first message waits this long for the result of a start */
+#define HANDOVER_MS 25000  /* and this long for a member of the pool that reaches the servers */
+#define STUCK_MS    120000 /* after this time, Baton will hardly end a failure by itself */
+#define ACTIONS_MAX 12
+
+/* The failure continues the group's suspected one, and the planned work that has led to it. */
+static json_t *open_failure(
+    json_t *incidents, const char *group, const char *server, const char *cause, int64_t wall_ms)
+{
+    json_t *planned = incident_find(incidents, INCIDENT_PLANNED, group, NULL);
+    json_t *suspected = incident_find(incidents, INCIDENT_SUSPECTED, group, NULL);
+    json_t *earlier = get_entry(suspected, group), *incident, *entry;
+
+    if (json_text_at(suspected, "server")[0] != '\0') {
+        server = json_text_at(suspected, "server");
+    }
+    incident = incident_join(incidents, INCIDENT_FAILURE, server, group, cause, wall_ms);
+    entry = get_entry(incident, group);
+    json_object_update(entry, earlier);
+    json_array_extend(
+        json_object_get(entry, "actions"), json_object_get(get_entry(planned, group), "actions"));
+    if (json_int_at(entry, "began_ms") < json_int_at(incident, "began_ms")) {
+        set_number(incident, "began_ms", json_int_at(entry, "began_ms"));
+    }
+    json_object_del(json_object_get(planned, "groups"), group);
+    json_object_del(json_object_get(suspected, "groups"), group);
+    return incident;
+}
+
+/* Returns the group's entry in a suspected failure, which is opened if need be. */
+static json_t *suspect_failure(
+    json_t *incidents, const char *group, const char *server, const char *cause, int64_t wall_ms)
+{
+    json_t *incident = incident_find(incidents, INCIDENT_SUSPECTED, group, NULL);
+
+    if (incident == NULL) {
+        incident = incident_join(incidents, INCIDENT_SUSPECTED, server, group, cause, wall_ms);
+        set_number(get_entry(incident, group), "excused_ms", wall_ms);
+    }
+    set_number(incident, "active_ms", wall_ms);
+    return get_entry(incident, group);
+}
+
+static const char *get_server(const struct group *g, int node)
+{
+    return node >= 0 ? g->node[node].name : "";
+}
+
+/* ---- Events ---- */
+
+static bool is_planned_move(const struct group_move *move)
+{
+    return move->kind == GROUP_MOVE_MANUAL || move->kind == GROUP_MOVE_FAILBACK ||
+           (move->kind == GROUP_MOVE_RESTORE && move->by_operator);
+}
+
+/* Returns the kind of incident that a notice begins. */
+static enum incident_kind classify_notice(const struct group *g, const struct group_record *record)
+{
+    switch (record->notice) {
+    case GROUP_NOTICE_DOWN:
+        return INCIDENT_SUSPECTED;
+    case GROUP_NOTICE_FAILOVER:
+    case GROUP_NOTICE_FAILBACK:
+        return is_planned_move(&g->move)             ? INCIDENT_PLANNED
+               : g->move.kind == GROUP_MOVE_FAILOVER ? INCIDENT_FAILURE
+                                                     : INCIDENT_NONE;
+    case GROUP_NOTICE_REMEDIATION:
+        return is_planned_move(&g->move) ? INCIDENT_PLANNED
+               : g->move.kind == GROUP_MOVE_REMEDIATION && record->node == g->owner &&
+                       g->node[g->owner].health.ok == GROUP_NO
+                   ? INCIDENT_FAILURE
+                   : INCIDENT_NONE;
+    case GROUP_NOTICE_FAILED:
+    case GROUP_NOTICE_UNEXPECTED:
+        return INCIDENT_FAILURE;
+    case GROUP_NOTICE_PAUSED:
+    case GROUP_NOTICE_MAINTENANCE:
+    case GROUP_NOTICE_MAINTENANCE_REMINDER:
+    case GROUP_NOTICE_DRILL_FAILED:
+        return INCIDENT_PLANNED;
+    default:
+        return INCIDENT_NONE;
+    }
+}
+
+/* The policy repeats a vetoed move. Such a try is planned work only once it has passed the vetoes.
+ */
+static enum incident_kind classify_record(const struct group *g, const struct group_record *record)
+{
+    bool is_retry = is_planned_move(&g->move) && !g->move.by_operator && g->planned.failed > 0;
+    bool begins_move =
+        record->notice == GROUP_NOTICE_FAILOVER || record->notice == GROUP_NOTICE_FAILBACK;
+
+    if (record->kind == GROUP_REC_STEP_END) {
+        return is_retry ? INCIDENT_PLANNED : INCIDENT_NONE;
+    }
+    if (record->kind != GROUP_REC_NOTICE) {
+        return INCIDENT_NONE;
+    }
+    return is_retry && begins_move ? INCIDENT_NONE : classify_notice(g, record);
+}
+
+/* Returns true for the result of something that Baton or an operator has done. */
+static bool is_action(const struct group_record *record)
+{
+    const unsigned results =
+        1u << GROUP_NOTICE_COMPLETED | 1u << GROUP_NOTICE_CANCELLED | 1u << GROUP_NOTICE_FAILED |
+        1u << GROUP_NOTICE_UNEXPECTED | 1u << GROUP_NOTICE_PAUSED | 1u << GROUP_NOTICE_MAINTENANCE |
+        1u << GROUP_NOTICE_DRILLED | 1u << GROUP_NOTICE_DRILL_FAILED | 1u << GROUP_NOTICE_NOTED;
+
+    if (record->kind == GROUP_REC_STEP_END) {
+        bool has_failed_start =
+            record->outcome == GROUP_FAIL && strncmp(record->name, "start ", 6) == 0;
+        bool has_switched = record->step_kind == GROUP_STEP_POWER && record->outcome == GROUP_OK;
+
+        return record->step_kind == GROUP_STEP_FENCE || has_switched || has_failed_start;
+    }
+    return (results >> record->notice & 1) != 0 ||
+           (record->notice == GROUP_NOTICE_REMEDIATION && record->value[0] == 0);
+}
+
+static void add_action(json_t *entry, const char *text, int64_t wall_ms)
+{
+    json_t *actions = json_object_get(entry, "actions");
+    const char *last = json_string_value(json_array_get(actions, json_array_size(actions) - 1));
+    char time[DATE_SIZE];
+
+    if (last != NULL && strstr(last, text) != NULL) {
+        return;
+    }
+    if (json_array_size(actions) >= ACTIONS_MAX) {
+        json_array_remove(actions, ACTIONS_MAX / 2);
+        json_array_set_new(actions, ACTIONS_MAX / 2, json_string("(more are in the history)"));
+    }
+    if (strcmp(text, json_text_at(entry, "cause")) != 0) {
+        json_array_append_new(
+            actions, json_sprintf("%s %s", date_format(wall_ms, false, time), text));
+    }
+}
+
+/* Returns the failure or planned work that the record belongs to or begins, or NULL. */
+static json_t *assign_record(
+    json_t *incidents, const struct controller *controller, const struct group_record *record,
+    int64_t wall_ms)
+{
+    const struct group *g = controller_group(controller);
+    json_t *failure = incident_find(incidents, INCIDENT_FAILURE, g->name, NULL);
+    enum incident_kind kind = classify_record(g, record);
+    bool is_notice = record->kind == GROUP_REC_NOTICE;
+    bool is_move =
+        record->notice == GROUP_NOTICE_FAILOVER || record->notice == GROUP_NOTICE_REMEDIATION;
+    bool is_restoring = g->move.kind == GROUP_MOVE_RESTORE && !g->move.by_operator;
+    bool is_recovering = is_restoring || g->move.kind == GROUP_MOVE_FAILOVER;
+    const char *cause = is_move || !is_notice ? g->move.why : record->text;
+    const char *server = get_server(g, is_move || !is_notice ? g->home : record->node);
+
+    if (failure != NULL) {
+        return failure;
+    }
+    if (is_notice && record->notice == GROUP_NOTICE_FAILBACK) {
+        cause = g->move.by_operator ? g->move.why : "failback";
+    }
+    if (kind == INCIDENT_SUSPECTED) {
+        json_t *entry = suspect_failure(incidents, g->name, server, cause, wall_ms);
+
+        json_object_set_new(entry, "cause", text_to_json(cause));
+        set_flag(entry, "was_down", true);
+    }
+    if (is_recovering && controller_is_down(controller)) {
+        kind = INCIDENT_FAILURE;
+    }
+    if (kind == INCIDENT_FAILURE) {
+        failure = open_failure(incidents, g->name, server, cause, wall_ms);
+        if (is_move) {
+            set_flag(get_entry(failure, g->name), "was_down", true);
+        }
+        return failure;
+    }
+    if (kind == INCIDENT_PLANNED) {
+        return incident_join(incidents, INCIDENT_PLANNED, "", g->name, cause, wall_ms);
+    }
+    return incident_find(incidents, INCIDENT_PLANNED, g->name, NULL);
+}
+
+void incident_add_record(
+    json_t *incidents, const struct controller *controller, const struct group_record *record,
+    int64_t wall_ms)
+{
+    const struct group *g = controller_group(controller);
+    bool is_notice = record->kind == GROUP_REC_NOTICE;
+    char text[CONTROLLER_RECORD_TEXT_MAX];
+    json_t *incident, *entry;
+
+    if (!is_notice && record->kind != GROUP_REC_STEP_END && record->kind != GROUP_REC_MOVE_BEGIN) {
+        return;
+    }
+    incident = assign_record(incidents, controller, record, wall_ms);
+    entry = get_entry(incident, g->name);
+    if (entry == NULL || record->kind == GROUP_REC_MOVE_BEGIN) {
+        return;
+    }
+    if (is_action(record)) {
+        set_number(incident, "active_ms", wall_ms);
+        add_action(entry, controller_format_record(g, record, text), wall_ms);
+    } else if (is_notice && record->notice == GROUP_NOTICE_UP) {
+        set_number(entry, "outage_ms", json_int_at(entry, "outage_ms") + record->value[0]);
+        set_flag(entry, "unmeasured", json_bool_at(entry, "unmeasured") || record->value[0] == 0);
+        set_flag(entry, "was_down", true);
+    }
+}
+
+/* ---- Problems ---- */
+
+bool failure_includes(const json_t *problem)
+{
+    return has_text(problem, "severity", "critical") || has_text(problem, "code", "unproven");
+}
+
+static bool is_long_outage(const json_t *status)
+{
+    return json_int_at(status, "down_for_ms") >= EXCUSED_MS;
+}
+
+/* Returns the worst problem of the service, or NULL. */
+static const json_t *find_trouble(const json_t *status)
+{
+    const json_t *problem;
+    size_t i;
+
+    json_array_foreach(json_object_get(status, "problems"), i, problem)
+    {
+        if (failure_includes(problem)) {
+            return problem;
+        }
+    }
+    return is_long_outage(status) ? incident_find_problem(status, "moving", NULL) : NULL;
+}
+
+/* Returns true during a pause, a planned move, a start, or somebody's restart or upgrade. */
+static bool is_deliberate(const struct group *g)
+{
+    bool is_unfailed = g->owner >= 0 && g->node[g->owner].health.ok != GROUP_NO;
+
+    if (is_unfailed && g->move.kind == GROUP_MOVE_NONE &&
+        condition_find_awaited(g, g->owner) >= 0) {
+        return true;
+    }
+    return g->wanted != GROUP_WANT_RUNNING || is_planned_move(&g->move) ||
+           g->move.kind == GROUP_MOVE_START;
+}
+
+/* Opens and returns a failure if the trouble has lasted, or needs a person. Else returns NULL. */
+static json_t *confirm_failure(
+    json_t *incidents, const struct group *g, const json_t *status, int64_t wall_ms)
+{
+    const json_t *trouble = find_trouble(status);
+    bool is_down = incident_find_problem(status, "down", NULL) != NULL;
+    const char *server = is_down ? get_server(g, g->home) : json_text_at(trouble, "subject");
+    const char *cause = json_text_at(trouble, "cause");
+    json_t *entry = suspect_failure(incidents, g->name, server, cause, wall_ms);
+    bool needs_person = incident_find_problem(status, "blocked", NULL) != NULL;
+
+    if (is_deliberate(g) || !has_text(trouble, "severity", "critical")) {
+        set_number(entry, "excused_ms", wall_ms);
+    }
+    if (needs_person || is_long_outage(status) ||
+        get_age_ms(entry, "began_ms", wall_ms) >= EXCUSED_MS ||
+        get_age_ms(entry, "excused_ms", wall_ms) >= SUSPECT_MS) {
+        return open_failure(incidents, g->name, server, cause, wall_ms);
+    }
+    return NULL;
+}
+
+/* A failure worsens when it needs a person, and with a long outage that no message has named. */
+static void track_worsening(
+    json_t *incident, const struct group *g, const json_t *status, int64_t wall_ms)
+{
+    json_t *entry = get_entry(incident, g->name);
+    bool is_down = json_object_get(status, "down_for_ms") != NULL;
+    bool is_blocked = incident_find_problem(status, "blocked", NULL) != NULL;
+    bool is_stuck = !is_deliberate(g) && get_age_ms(incident, "began_ms", wall_ms) >= STUCK_MS;
+    bool needs_person = is_blocked || is_stuck;
+
+    if (needs_person && !group_is_busy(g) && json_int_at(incident, "urgency") < 1 + is_down) {
+        set_number(incident, "urgency", 1 + is_down);
+    }
+    if (is_down) {
+        set_flag(entry, "was_down", true);
+    }
+    set_flag(entry, "is_down", is_down);
+    if (is_long_outage(status) && !json_bool_at(entry, "told_down")) {
+        set_flag(incident, "worse", true);
+    }
+}
+
+/* Returns for how long the first message waits for a better knowledge of the failure. */
+static int64_t get_hold_ms(const struct group *g, bool is_blind)
+{
+    if (is_blind) {
+        return HANDOVER_MS;
+    }
+    return group_is_busy(g) ? RESULT_MS : 0;
+}
+
+void failure_update(
+    json_t *incidents, const struct group *g, const json_t *status, bool is_blind, int64_t wall_ms)
+{
+    json_t *incident = incident_find(incidents, INCIDENT_FAILURE, g->name, NULL);
+    json_t *suspected = incident_find(incidents, INCIDENT_SUSPECTED, g->name, NULL);
+    bool has_trouble = find_trouble(status) != NULL;
+    bool is_served = has_text(status, "serves", "yes");
+    bool is_over = is_served || g->wanted == GROUP_WANT_STOPPED;
+    int64_t age_ms;
+
+    if (!has_trouble) {
+        json_object_del(json_object_get(suspected, "groups"), g->name);
+    } else if (incident == NULL) {
+        incident = confirm_failure(incidents, g, status, wall_ms);
+    }
+    if (incident == NULL) {
+        return;
+    }
+    if (is_served) {
+        set_flag(get_entry(incident, g->name), "is_down", false);
+        set_flag(get_entry(incident, g->name), "told_down", false);
+    }
+    if (has_trouble) {
+        track_worsening(incident, g, status, wall_ms);
+    }
+    if (has_trouble || !is_over || group_is_busy(g)) {
+        set_number(incident, "active_ms", wall_ms);
+    }
+    set_flag(get_entry(incident, g->name), "blind", is_blind);
+    age_ms = get_age_ms(incident, "began_ms", wall_ms);
+    if (age_ms < get_hold_ms(g, is_blind)) {
+        set_number(incident, "opened_ms", wall_ms);
+    }
+}
+
+const char *failure_take_phase(json_t *incident, int64_t wall_ms)
+{
+    bool is_urgent = json_int_at(incident, "urgency") > json_int_at(incident, "told_urgency");
+    const char *phase = "begin", *group;
+    json_t *entry;
+
+    if (!json_bool_at(incident, "announced")) {
+        if (get_age_ms(incident, "opened_ms", wall_ms) < GATHER_MS) {
+            return NULL;
+        }
+    } else if (is_urgent) {
+        phase = "action";
+    } else if (!json_bool_at(incident, "worse")) {
+        return NULL;
+    }
+    set_number(incident, "told_urgency", json_int_at(incident, "urgency"));
+    set_flag(incident, "worse", false);
+    json_object_foreach(json_object_get(incident, "groups"), group, entry)
+    {
+        set_flag(entry, "told_down", json_bool_at(entry, "is_down"));
+    }
+    return phase;
+}
