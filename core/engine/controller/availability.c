@@ -166,13 +166,43 @@ static void track_beginning(struct controller *c, const struct controller_servic
     }
 }
 
+static bool is_stopping(const struct group *g, int node)
+{
+    for (int i = 0; i < group_count_judged(&g->rules); i++) {
+        if (g->node[node].status.resource[i].status.state == GROUP_RESOURCE_STOPPING) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A port accepts connections until the last process of a dead service has ended. So during a stop,
+ * a good answer takes more than a TCP handshake. */
+static bool answers_well(const struct controller *c, int node)
+{
+    const struct group *g = c->group;
+    bool reads_reply = false;
+
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        const struct policy_probe *probe = &policy_definition(c->policy)->probe[i];
+        bool is_handshake = probe->request.kind == WORLD_TCP && probe->request.u.tcp.expect == NULL;
+
+        if (g->rules.probe[i].own && probe->confirmable && !is_handshake) {
+            reads_reply = true;
+        }
+    }
+    if (!reads_reply && is_stopping(g, node)) {
+        return false;
+    }
+    return service_answers(g, &g->node[node]);
+}
+
 static void track_outage(struct controller *c, const struct controller_service *service)
 {
     struct availability *a = &c->availability;
     const struct group *g = c->group;
     bool is_up = service->level == SERVICE_UP;
-    bool answers_in_doubt =
-        service->level == SERVICE_IN_DOUBT && service_answers(g, &g->node[service->node]);
+    bool answers_in_doubt = service->level == SERVICE_IN_DOUBT && answers_well(c, service->node);
 
     if (g->wanted == GROUP_WANT_STOPPED) {
         a->served_ms = g->now_ms;

@@ -3,7 +3,7 @@
 # preceded by the first error and the line after it: many programs end with a summary or with their clean-up.
 summarize_log() {
     awk 'NF { sub(/[.]$/, ""); $1 = $1; line[++count] = $0 }
-        NF && !first && tolower($0) ~ /(^|[^a-z_\/-])(error|fatal|emerg|panic)([^a-z_.]|$)/ { first = count }
+        NF && !first && !/error log/ && tolower($0) ~ /(^|[^a-z_\/-])(error|fatal|emerg|panic)([^a-z_.]|$)/ { first = count }
         END {
             for (i = 1; i <= count; i++) {
                 is_error = first && i >= first && i <= first + 1
