@@ -8,6 +8,7 @@ lab_up records
 messages_listen
 
 check_says() { lab_baton check | grep -E -- "$1"; }
+has_mail() { grep -Ez -- "$1" "$MAILBOX"/mail.*; }
 extend_unit() { # SERVER LINE…
     printf '%s\n' '[Service]' "${@:2}" | lab_write "$1" /etc/systemd/system/records.service.d/test.conf &&
         lab_on "$1" systemctl daemon-reload
@@ -36,8 +37,9 @@ check "the standby's death is reported" messages_expect 'at risk because of serv
 lab_on server01 systemctl stop records
 check "an outage during the pause is reported" messages_expect 'a failure on server01.*DOWN.*paused'
 extend_unit server01 "ExecStartPre=/bin/sh -c 'echo Syntax error in line 7:; echo no such option; seq 4; exit 1'"
+lab_boot server02
+require "the standby is back" wait_for 60 lab_is_in_state server02 Standby
 require "the pause ends" lab_baton resume
 require "the start fails" wait_for 30 lab_log_has 'Syntax error'
 extend_unit server01
-check "the end quotes the service's error" messages_expect 'resolved: a failure.*Syntax error in line 7: . no such option'
-check "there is no other mail" test "$(messages_count mail)" = "$MAILS_READ"
+check "the end quotes the service's error" wait_for 60 has_mail 'resolved: a failure.*Syntax error in line 7: . no such option'

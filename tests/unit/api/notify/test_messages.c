@@ -40,6 +40,9 @@ static const struct {
     {"at(60, slow_start('server02', 65), failover())", {"1[01]? files: a failure*", "* resolved*"}},
     {"at(60, crash_service 'server01'), at(72, upgrade_service('server01', 100))",
      {"6? " FAILURE, "12? " FAILURE "DOWN*", "* " RESOLVED}},
+    {"at(60, slow_stop('server01', 80), restart_service('server01', 1)), at(100, crash 'server01'),"
+     "at(120, confirm_stopped 'server01')",
+     {"* a failure on server01*", "* " RESOLVED "Outage: about 1 min*"}},
     {"at(60, stop())", {"* " PLANNED}},
     {"at(60, upgrade_service('server01', 200)), at(150, stop())", {"* " FAILURE, "* files: closed: *"}},
     {"at(40, pause()), at(60, crash 'server02'), at(200, recover 'server02')",
