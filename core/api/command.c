@@ -47,6 +47,7 @@ static const struct key {
     {"end", FLAG, offsetof(struct command, end)},
     {"since", TIME, offsetof(struct command, since_ms)},
     {"until", TIME, offsetof(struct command, until_ms)},
+    {"id", COUNT, offsetof(struct command, id)},
     {"after", COUNT, offsetof(struct command, after)},
     {"limit", COUNT, offsetof(struct command, limit)},
     {"expires_ms", COUNT, offsetof(struct command, expires_ms)},

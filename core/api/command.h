@@ -12,7 +12,7 @@ struct command {
     const char *body, *content_type; /* for a handler that parses the body itself */
     bool force, wait, observations, cancel, end, fence, dry_run, all, html;
     json_t *events; /* a list of strings */
-    int64_t since_ms, until_ms, after, limit, expires_ms, seed;
+    int64_t since_ms, until_ms, after, limit, expires_ms, seed, id;
     int64_t epoch; /* the epoch that the caller expects the group to have; -1 if not given */
 };
 
@@ -26,7 +26,7 @@ enum baton_err command_parse(
 typedef void command_fn(struct control_client *client, const struct command *command);
 
 command_fn queries_liveness, queries_whoami, queries_machine, queries_groups, queries_status,
-    queries_history;
+    queries_history, queries_incidents;
 command_fn actions_failover, actions_failback, actions_drill, actions_pause, actions_resume,
     actions_confirm_stopped;
 command_fn actions_maintenance, actions_announce, actions_reload, actions_preflight;

@@ -62,6 +62,8 @@ struct control_setup {
     void (*reload)(void *arg, control_reloaded_fn *done, void *done_arg);
     /* Returns true if the last configuration reload skipped group number `index`. May be NULL. */
     bool (*reload_was_skipped)(void *arg, int index);
+    /* Brings the availability in the journal up to date. May be NULL. */
+    void (*save_uptime)(void *arg);
     /* Starts a dry run, and steals its events. Calls `done` as `reload` does. */
     void (*dry_run)(
         void *arg, const struct control_dry_run *request, control_dry_run_fn *done, void *done_arg);

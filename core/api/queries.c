@@ -60,13 +60,17 @@ static void on_history_rows(void *arg, json_t *rows, const struct baton_error *f
     if (failed != NULL) {
         control_send_failure(client, failed);
         json_decref(rows);
-    } else {
+    } else if (json_is_array(rows)) {
         control_send_ok(client, json_pack("{s:o}", "rows", rows));
+    } else {
+        control_send_ok(client, rows);
     }
 }
 
-void queries_history(struct control_client *client, const struct command *command)
+static void query_journal(
+    struct control_client *client, const struct command *command, bool incidents)
 {
+    struct world *world = client->control->setup.world;
     struct journal_query query = {
         .group = command->group,
         .node = command->node,
@@ -78,6 +82,9 @@ void queries_history(struct control_client *client, const struct command *comman
         .after_id = command->after,
         .limit = command->limit < CONTROL_ROWS_MAX ? (int)command->limit : CONTROL_ROWS_MAX,
         .observations = command->observations,
+        .incidents = incidents,
+        .incident_id = command->id,
+        .now_ms = world->ops->wall_ms(world),
     };
     struct baton_error error;
 
@@ -85,6 +92,19 @@ void queries_history(struct control_client *client, const struct command *comman
         control_send_failure(client, &error);
         return;
     }
+    if (incidents && client->control->setup.save_uptime != NULL) {
+        client->control->setup.save_uptime(client->control->setup.reload_arg);
+    }
     journal_query_history(
         client->control->setup.journal, &query, on_history_rows, control_begin_async(client));
+}
+
+void queries_history(struct control_client *client, const struct command *command)
+{
+    query_journal(client, command, false);
+}
+
+void queries_incidents(struct control_client *client, const struct command *command)
+{
+    query_journal(client, command, true);
 }

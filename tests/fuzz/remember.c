@@ -60,6 +60,7 @@ static void load_state(const char *from)
 void read_journal(const char *from)
 {
     static const struct journal_query all = {.observations = true};
+    static const struct journal_query incidents = {.incidents = true, .now_ms = 1795521700000};
     static const struct journal_query some = {
         .group = "mail", .node = "server01", .kind = "grant,failover", .search = "Ä"};
     struct baton_error error;
@@ -68,5 +69,6 @@ void read_journal(const char *from)
     load_state(from);
     json_decref(journal_read_history(from, &all, &error));
     json_decref(journal_read_history(from, &some, &error));
+    json_decref(journal_read_history(from, &incidents, &error));
     journal_last_planned_move(from, "mail", &number, &error);
 }

@@ -51,8 +51,12 @@ const struct command commands[] = {
      "  baton status mail --watch\n"
      "  baton status mail --why\n"
      "  baton status --json | jq -r '.groups[] | [.name, .active_node] | @tsv'\n"},
-    {"history", "[GROUP]", 0, 1, command_history, "show past events from the journal", NULL,
+    {"history", "[GROUP [ID]]", 0, 2, command_history,
+     "show incidents, planned work and availability",
+     "Each row has the cause, what Baton did, and the outage. With the ID of a row,\n"
+     "shows its steps. The default period is the last 30 days.\n",
      "  baton history mail --since 2h\n"
+     "  baton history mail 3\n"
      "  baton history mail --node server01 --search refused\n"
      "  baton history --kind failover,blocked --since 30d --format csv > moves.csv\n"
      "  baton history --journal /var/lib/baton/journal.db --limit 20\n"},

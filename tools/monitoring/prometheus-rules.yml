@@ -47,7 +47,7 @@ groups:
         annotations:
           summary: "{{ $labels.group }}: a {{ $labels.kind }} was {{ $labels.result }}"
           description: >-
-            The failed step and its error are in baton history {{ $labels.group }} --since 30m.
+            The failed step and its error are in baton history {{ $labels.group }} --events --since 30m.
             Repair the cause before the next move; baton preflight {{ $labels.group }} checks all prerequisites.
 
       - alert: BatonStartFailed

@@ -44,6 +44,9 @@ static const struct route {
     {GET, GROUP "/check", OBSERVER, api_serve_check, "format"},
     {GET, "/v1/history", OBSERVER, queries_history,
      "group node kind probe search since until after limit observations"},
+    {GET, "/v1/incidents", OBSERVER, queries_incidents, "since until limit"},
+    {GET, GROUP "/incidents", OBSERVER, queries_incidents, "since until limit"},
+    {GET, GROUP "/incidents/{id}", OBSERVER, queries_incidents, "id"},
     {GET, "/v1/events", OBSERVER, api_serve_events, "group observations"},
     {POST, GROUP "/failover", OPERATOR, actions_failover, "to force wait dry_run " COMMON_KEYS},
     {POST, GROUP "/failback", OPERATOR, actions_failback, "wait dry_run " COMMON_KEYS},
@@ -98,6 +101,20 @@ static bool parse_uri(struct routing *routing, char *path, size_t size)
     return true;
 }
 
+/* Compares the ends of a pattern and a path. A final {id} matches a positive number. */
+static bool match_end(const char *pattern, const char *path)
+{
+    size_t len = strcspn(pattern, "{");
+
+    if (pattern[len] == '\0') {
+        return strcmp(pattern, path) == 0;
+    }
+    if (strncmp(pattern, path, len) != 0) {
+        return false;
+    }
+    return path[len] >= '1' && path[len + strspn(path + len, "0123456789")] == '\0';
+}
+
 /* Returns true if `path` matches `pattern`. The segment for {group} is decoded into `group`. */
 static bool match_path(const char *pattern, const char *path, char *group, size_t size)
 {
@@ -110,7 +127,7 @@ static bool match_path(const char *pattern, const char *path, char *group, size_
     }
     len = strncmp(path, pattern, before) == 0 ? strcspn(path + before, "/") : 0;
     rest = hole + strlen("{group}");
-    if (len == 0 || len >= 3 * size || strcmp(path + before + len, rest) != 0) {
+    if (len == 0 || len >= 3 * size || !match_end(rest, path + before + len)) {
         return false;
     }
     name = strndup(path + before, len);
@@ -275,7 +292,7 @@ static json_t *parse_body(struct routing *routing)
 static bool is_forwardable(const struct route *route)
 {
     return (route->role == OPERATOR && route->run != actions_reload) ||
-           route->run == queries_history;
+           route->run == queries_history || route->run == queries_incidents;
 }
 
 static bool has_effect(const struct route *route, const struct command *command)
@@ -450,6 +467,9 @@ void api_route_request(struct evhttp_request *request, void *arg)
         !api_serve_page(request, path)) {
         routing.route = find_route(&routing, path);
         if (routing.route != NULL && authorize_request(&routing)) {
+            if (strstr(routing.route->path, "{id}") != NULL) {
+                evhttp_add_header(&routing.query, "id", strrchr(path, '/') + 1);
+            }
             dispatch_request(&routing);
         }
     }

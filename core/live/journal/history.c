@@ -218,6 +218,9 @@ enum baton_err store_query_history(
     sqlite3_stmt *stmt = NULL;
     enum baton_err err = BATON_OK;
 
+    if (query->incidents) {
+        return store_query_incidents(store, query, rows, error);
+    }
     if (query->kind != NULL) {
         err = parse_kinds(query->kind, kinds, sizeof kinds, error);
     }

@@ -18,6 +18,7 @@
 
 enum job_kind {
     JOB_RECORD = 0,
+    JOB_SPANS,
     JOB_HISTORY,
     JOB_RECALL
 };
@@ -33,6 +34,9 @@ struct job {
     int64_t seq;
     int count;
     struct store_record *record;
+    /* Fields of a job that writes spans (JOB_SPANS). */
+    int n_spans;
+    struct span *span;
     /* Fields of a job that queries the history (JOB_HISTORY). */
     journal_rows_fn *on_rows;
     struct journal_query query; /* the job owns the query's strings */

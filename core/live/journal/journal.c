@@ -40,6 +40,7 @@ static void job_free(struct job *job)
         free(job->record[i].start_record);
     }
     free(job->record);
+    free(job->span);
     for (i = 0; i < QUERY_TEXTS; i++) {
         free((char *)(uintptr_t)*get_query_field(&job->query, i));
     }
@@ -356,6 +357,24 @@ void journal_write_records(
     job->seq = records[count - 1].seq;
     job->on_recorded = done;
     job->arg = arg;
+    queue_job(journal, job);
+}
+
+void journal_write_spans(struct journal *journal, const struct span *span, int count)
+{
+    struct job *job = calloc(1, sizeof *job);
+
+    job->kind = JOB_SPANS;
+    job->span = calloc((size_t)count + 1, sizeof *span);
+    for (int i = 0; i < count; i++) {
+        if (span[i].state != SPAN_UNKNOWN) {
+            job->span[job->n_spans++] = span[i];
+        }
+    }
+    if (job->n_spans == 0) {
+        job_free(job);
+        return;
+    }
     queue_job(journal, job);
 }
 

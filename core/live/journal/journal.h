@@ -13,6 +13,7 @@
 
 #include "base/error.h"
 #include "engine/group/group.h"
+#include "live/journal/incidents/span.h"
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -69,6 +70,10 @@ void journal_write_probe(
     enum group_outcome outcome, int64_t latency_us, const char *detail, int64_t boot_ms,
     int64_t wall_ms);
 
+/* Writes copies of the spans, replacing earlier versions. Spans in the state SPAN_UNKNOWN are
+ * skipped. The write is not acknowledged: the time of a lost span is unknown. */
+void journal_write_spans(struct journal *journal, const struct span *span, int count);
+
 /* Filter for history rows; NULL fields match everything. The result is the newest `limit` rows,
  * oldest first, with probe results if `observations` is set. A row has some of the keys "id",
  * "time" (RFC 3339, UTC), "wall_ms", "group", "kind", "epoch", "move_id", "move_kind", "node",
@@ -84,6 +89,12 @@ struct journal_query {
     int64_t after_id;           /* only rows with a higher id; 0: all */
     int limit;                  /* maximum number of rows; 0: 1000 */
     bool observations;
+    /* With `incidents`, the result is {"incidents", "total", "availability", "groups"} instead; see
+     * incidents/replay.h. Only `group`, `limit` and the range apply, by default the last 30 days.
+     */
+    bool incidents;
+    int64_t incident_id; /* not 0: the result is {"incident"} of `group`, with its "steps" */
+    int64_t now_ms;      /* wall time at which the range ends at the latest */
 };
 /* Queries the history on the reader thread, so that writes never wait for the query. Fails with
  * BATON_TIMEOUT after JOURNAL_READ_MS. */

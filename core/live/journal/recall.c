@@ -11,7 +11,7 @@
 /* Node index for a name in the journal that is no longer in the configuration. */
 #define REMOVED_NODE (-100)
 
-static const char *get_column_text(sqlite3_stmt *stmt, int column)
+const char *store_get_text(sqlite3_stmt *stmt, int column)
 {
     const char *text = (const char *)sqlite3_column_text(stmt, column);
 
@@ -43,16 +43,16 @@ static bool row_to_record(sqlite3_stmt *stmt, const struct site *site, struct gr
 {
     memset(record, 0, sizeof *record);
     record->seq = sqlite3_column_int64(stmt, 0);
-    if (!group_parse_record_kind(get_column_text(stmt, 1), &record->kind)) {
+    if (!group_parse_record_kind(store_get_text(stmt, 1), &record->kind)) {
         record->kind = GROUP_REC_BLOCKED; /* unknown kind: use one that has no effect on replay */
     }
     record->epoch = sqlite3_column_int64(stmt, 2);
     record->move_id = sqlite3_column_int64(stmt, 3);
-    record->move_kind = (int)group_parse_move_kind(get_column_text(stmt, 4));
-    record->node = find_node(site, get_column_text(stmt, 5));
-    record->outcome = parse_outcome(get_column_text(stmt, 7));
-    snprintf(record->name, sizeof record->name, "%s", get_column_text(stmt, 6));
-    snprintf(record->text, sizeof record->text, "%s", get_column_text(stmt, 8));
+    record->move_kind = (int)group_parse_move_kind(store_get_text(stmt, 4));
+    record->node = find_node(site, store_get_text(stmt, 5));
+    record->outcome = parse_outcome(store_get_text(stmt, 7));
+    snprintf(record->name, sizeof record->name, "%s", store_get_text(stmt, 6));
+    snprintf(record->text, sizeof record->text, "%s", store_get_text(stmt, 8));
     record->value[0] = get_column_int64(stmt, 10);
     record->value[1] = get_column_int64(stmt, 11);
     return record->seq >= 0 && record->seq <= GROUP_NUMBER_MAX && record->epoch >= 0 &&
@@ -106,10 +106,9 @@ static enum baton_err replay_records(
             return store_report_damage(
                 store->file, "a record has an invalid sequence number, epoch or move id", error);
         }
-        track_unproven(unproven, &record, get_column_text(stmt, 5));
+        track_unproven(unproven, &record, store_get_text(stmt, 5));
         apply_record(
-            memory, &record, get_column_text(stmt, 5), sqlite3_column_int64(stmt, 9),
-            removed_owner);
+            memory, &record, store_get_text(stmt, 5), sqlite3_column_int64(stmt, 9), removed_owner);
     }
     if (json_object_size(unproven) == 0) {
         group_memory_admit_nodes(memory, site->n_nodes);
@@ -132,7 +131,7 @@ static enum baton_err load_start_commands(
     sqlite3_bind_text(stmt, 1, group, -1, SQLITE_STATIC);
     rc = sqlite3_step(stmt);
     if (rc == SQLITE_ROW) {
-        memory_replace_string(text, get_column_text(stmt, 0));
+        memory_replace_string(text, store_get_text(stmt, 0));
     } else if (rc != SQLITE_DONE) {
         err = store_report_error(store, "read", error);
     }

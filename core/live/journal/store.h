@@ -82,6 +82,10 @@ enum baton_err store_write_probes(
     struct store *store, const struct store_observation *observation, int count,
     struct baton_error *error);
 
+/* Writes spans atomically. They reach the disk as probe results do. */
+enum baton_err store_write_spans(
+    struct store *store, const struct span *span, int count, struct baton_error *error);
+
 /* Deletes at most `max` probe results, oldest first, whose `ran_ms` is less than `before_ms`. */
 enum baton_err store_prune_probes(
     struct store *store, int64_t before_ms, int max, int *removed, struct baton_error *error);
@@ -99,6 +103,14 @@ enum baton_err store_load_state(
 enum baton_err store_query_history(
     struct store *store, const struct journal_query *query, json_t **rows,
     struct baton_error *error);
+
+/* The part of store_query_history that answers a query for incidents. */
+enum baton_err store_query_incidents(
+    struct store *store, const struct journal_query *query, json_t **answer,
+    struct baton_error *error);
+
+/* Returns the text in a column of the current row; "" for NULL. */
+const char *store_get_text(sqlite3_stmt *stmt, int column);
 
 /* Returns true if the history query includes probe results. */
 bool store_query_has_probes(const struct journal_query *query);

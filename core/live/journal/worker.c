@@ -140,6 +140,12 @@ static void run_job(struct journal *j, struct job *job)
         j->errors += job->err != BATON_OK;
         j->needs_checkpoint = true;
         break;
+    case JOB_SPANS:
+        job->err = worker_restore_files(j, &job->error);
+        if (job->err == BATON_OK) {
+            job->err = store_write_spans(j->store, job->span, job->n_spans, &job->error);
+        }
+        break;
     case JOB_HISTORY:
         if (store_query_has_probes(&job->query)) {
             worker_flush_probes(j);

@@ -238,15 +238,10 @@ enum baton_err store_write_records(
                                                    : err;
 }
 
-/* Probe results are written without fsync; the next record's fsync covers them. A power failure can
- * lose the last few probe results, but never a record. */
-enum baton_err store_write_probes(
-    struct store *store, const struct store_observation *observation, int count,
-    struct baton_error *error)
+/* Probe results and spans are written without fsync; the next record's fsync covers them. A power
+ * failure can lose the last few, but never a record. */
+static enum baton_err begin_unsynced(struct store *store, struct baton_error *error)
 {
-    enum baton_err err;
-    int i;
-
     if (!reserve_space(store)) {
         return baton_fail(
             error, BATON_IO,
@@ -254,14 +249,59 @@ enum baton_err store_write_probes(
             "space (df -h %s)",
             store->file, store->file);
     }
-    err = store_exec(store, "PRAGMA synchronous = NORMAL; BEGIN IMMEDIATE", "write", error);
+    return store_exec(store, "PRAGMA synchronous = NORMAL; BEGIN IMMEDIATE", "write", error);
+}
+
+enum baton_err store_write_probes(
+    struct store *store, const struct store_observation *observation, int count,
+    struct baton_error *error)
+{
+    enum baton_err err = begin_unsynced(store, error);
+
     if (err == BATON_OK) {
-        for (i = 0; i < count && err == BATON_OK; i++) {
+        for (int i = 0; i < count && err == BATON_OK; i++) {
             err = write_probe(store, &observation[i], error);
         }
         err = end_transaction(store, err, error);
     }
     return err;
+}
+
+/* The first write creates the table, so that opening an older journal needs no disk space. */
+enum baton_err store_write_spans(
+    struct store *store, const struct span *span, int count, struct baton_error *error)
+{
+    static const char create[] =
+        "CREATE TABLE IF NOT EXISTS span(grp TEXT NOT NULL, began_ms INTEGER NOT NULL,"
+        " ended_ms INTEGER NOT NULL, noticed_ms INTEGER NOT NULL, state INTEGER NOT NULL,"
+        " text TEXT, nodes TEXT, UNIQUE(grp, began_ms))";
+    static const char insert[] =
+        "INSERT INTO span VALUES(?1,?2,?3,?4,?5,?6,?7) ON CONFLICT(grp, began_ms)"
+        " DO UPDATE SET ended_ms = ?3, noticed_ms = ?4, state = ?5, text = ?6, nodes = ?7";
+    sqlite3_stmt *stmt = NULL;
+    enum baton_err err = begin_unsynced(store, error);
+
+    if (err == BATON_OK) {
+        err = store_exec(store, create, "write", error);
+    }
+    if (err == BATON_OK) {
+        err = store_prepare(store, insert, &stmt, error);
+    }
+    for (int i = 0; i < count && err == BATON_OK; i++) {
+        bind_text(stmt, 1, span[i].group);
+        sqlite3_bind_int64(stmt, 2, span[i].began_ms);
+        sqlite3_bind_int64(stmt, 3, span[i].ended_ms);
+        sqlite3_bind_int64(stmt, 4, span[i].noticed_ms);
+        sqlite3_bind_int(stmt, 5, (int)span[i].state);
+        bind_text(stmt, 6, span[i].why);
+        bind_text(stmt, 7, span[i].nodes);
+        if (sqlite3_step(stmt) != SQLITE_DONE) {
+            err = store_report_error(store, "write", error);
+        }
+        sqlite3_reset(stmt);
+    }
+    sqlite3_finalize(stmt);
+    return end_transaction(store, err, error);
 }
 
 enum baton_err store_prune_probes(

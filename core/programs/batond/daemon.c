@@ -111,6 +111,20 @@ static void ping_watchdog(evutil_socket_t fd, short what, void *arg)
     sd_notify(0, "WATCHDOG=1");
 }
 
+static void save_uptime(void *arg)
+{
+    struct daemon *daemon = arg;
+
+    uptime_save(daemon, daemon->group, daemon->n_groups);
+}
+
+static void on_uptime_timer(evutil_socket_t fd, short what, void *arg)
+{
+    (void)fd;
+    (void)what;
+    save_uptime(arg);
+}
+
 static enum baton_err add_events(struct daemon *daemon, struct baton_error *error)
 {
     static const int number[DAEMON_SIGNALS] = {SIGTERM, SIGINT, SIGHUP};
@@ -126,6 +140,8 @@ static enum baton_err add_events(struct daemon *daemon, struct baton_error *erro
             return baton_fail(error, BATON_IO, "can't install a handler for signal %d", number[i]);
         }
     }
+    daemon->uptime_timer = event_new(daemon->base, -1, EV_PERSIST, on_uptime_timer, daemon);
+    event_add(daemon->uptime_timer, &(struct timeval){UPTIME_SAVE_S, 0});
     daemon->watchdog = event_new(daemon->base, -1, EV_PERSIST, ping_watchdog, daemon);
     if (watchdog_us > 0) {
         event_add(daemon->watchdog, &interval);
@@ -208,6 +224,7 @@ static enum baton_err open_api(struct daemon *daemon, struct baton_error *error)
         .roster = pool_presence_roster(daemon->presence),
         .reload = daemon_reload,
         .reload_was_skipped = reload_was_skipped,
+        .save_uptime = save_uptime,
         .dry_run = daemon_dry_run,
         .retry_logins = retry_logins,
         .get_config = get_config,
@@ -281,6 +298,7 @@ static void free_events(struct daemon *daemon)
     }
     if (daemon->watchdog != NULL) {
         event_free(daemon->watchdog);
+        event_free(daemon->uptime_timer);
     }
 }
 

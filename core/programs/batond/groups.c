@@ -19,8 +19,12 @@
 static void on_group_event(
     void *arg, const struct controller *controller, const struct group_record *record)
 {
-    struct daemon *daemon = arg;
+    struct daemon_group *group = arg;
+    struct daemon *daemon = group->daemon;
 
+    if (group->controller != NULL) {
+        uptime_add_record(group, record);
+    }
     if (daemon->control != NULL) {
         control_dispatch(daemon->control, controller, record);
     }
@@ -29,9 +33,9 @@ static void on_group_event(
 
 static bool hands_over(void *arg, const char *group)
 {
-    const struct daemon *daemon = arg;
+    const struct daemon_group *slot = arg;
 
-    return pool_hands_over(daemon->pool, group);
+    return pool_hands_over(slot->daemon->pool, group);
 }
 
 /* Runs a readiness check that involves no node. */
@@ -135,7 +139,6 @@ void daemon_attach_group(
         .certificates = true,
         .etcd = daemon->etcd_health != NULL,
         .on_record = on_group_event,
-        .record_arg = daemon,
         .waited_ms = daemon->pool != NULL ? pool_get_age_ms(daemon->pool) : 0,
         .hands_over = daemon->pool != NULL ? hands_over : NULL,
         .headline = control_format_headline,
@@ -148,6 +151,7 @@ void daemon_attach_group(
 
     *slot = (struct daemon_group){.daemon = daemon, .site = loaded->site};
     setup.fact_arg = slot;
+    setup.record_arg = slot;
     setup.delay_ms = daemon->control == NULL ? (int64_t)position * GROUP_STAGGER_MS : 0;
     /* Multiples of the golden ratio spread the probe phases evenly for any number of groups. */
     setup.phase = position * 0.6180339887 - floor(position * 0.6180339887);
@@ -198,6 +202,7 @@ void daemon_remove_group(struct daemon *daemon, int index)
         control_remove_controller(daemon->control, slot->controller);
         notifier_remove_group(daemon->notifier, slot->site->group);
     }
+    uptime_save(daemon, &slot, 1);
     controller_free(slot->controller);
     daemon_config_unref(slot->config);
     free(slot->site);

@@ -40,6 +40,8 @@ struct daemon_group {
     struct daemon_config *config; /* configuration that the group's policy points into */
     struct site *site;            /* the group's nodes and settings, which its policy points into */
     bool skipped;                 /* the last reload skipped this group */
+    struct span span;             /* the current state of the service; see uptime.c */
+    bool is_outage_proven;        /* in this span, the service was seen stopped or broken */
 };
 
 struct daemon {
@@ -63,6 +65,7 @@ struct daemon {
     struct etcd_health *etcd_health; /* NULL if etcd is not configured */
     struct event *signal[DAEMON_SIGNALS];
     struct event *watchdog;
+    struct event *uptime_timer;
     struct reload_trial *trial;
     struct dry_run_job *dry_runs;
     int runner; /* connection to baton-runner, which runs hooks as another user; 0: none */
@@ -146,6 +149,15 @@ void notifier_add_record(
 /* Returns a new array with a problem for each receiver whose last delivery has failed. */
 json_t *notifier_list_problems(const struct notifier *n);
 void notifier_remove_group(struct notifier *n, const char *group);
+
+/* ---- uptime.c: the availability in the history ---- */
+
+#define UPTIME_SAVE_S 10 /* interval at which the daemon calls uptime_save */
+
+/* Journals the change of the service's state that the record may have brought. */
+void uptime_add_record(struct daemon_group *group, const struct group_record *record);
+/* Journals that these groups have been watched until now. */
+void uptime_save(struct daemon *daemon, struct daemon_group *const *group, int count);
 
 /* ---- heartbeat.c ---- */
 

@@ -6,7 +6,7 @@ lab_enter systemd "$@"
 lab_up records
 lab_guard "${LAB_QUICK[@]}" start_attempts=1 deadline=5
 
-fails_with() { ! lab_baton failover --to server02 --wait && lab_baton history | grep -F "$1"; }
+fails_with() { ! lab_baton failover --to server02 --wait && lab_baton history --events | grep -F "$1"; }
 has_returned() { lab_has_standbys server01 && lab_status '.nodes[1].unrepaired != null'; }
 
 extend_unit server02 'ExecStart=' "ExecStart=/bin/sh -c 'echo line 7: unknown option >&2; exit 1'"

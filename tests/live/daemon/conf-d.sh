@@ -72,7 +72,7 @@ watched() { # DAEMON…: prints the groups that have an active node, on one line
     done | sort | xargs
 }
 watch() { [ "$(watched "${@:2}")" = "$1" ]; } # GROUPS DAEMON…
-was_reloaded() { of "$1" history "$2" | grep -q "reload by"; }
+was_reloaded() { of "$1" history "$2" --events | grep -q "reload by"; }
 left_alone() { ! was_reloaded "$@"; }
 only_on() { [ "$(cd "$work/nodes/$1" && echo ./*.up)" = "./$2.up" ]; }
 fails_over() { rm -f "$work/nodes/$1/server01.ok" && only_on "$1" server02; }

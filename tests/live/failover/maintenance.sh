@@ -51,7 +51,7 @@ expect_output '"maintenance":\["server02"\]' check --format json
 expect_output '"Servers in maintenance","value":1' check files --format prtg
 expect_output '^baton_node_maintenance\{.*server02"\} 1' check --format prometheus
 expect_output "^baton_node_maintenance_end_timestamp_seconds.*server02\"\} $(date -d "$until" +%s)" check --format prometheus
-expect_output "server02 +.*until $until" history
+expect_output "server02 +.*until $until" history --events
 
 expect_output "server02 is in maintenance until" maintenance files server02 --until 3s
 wait_for 20 hook_ran "^maintenance-end server02" || fail "the maintenance does not expire"

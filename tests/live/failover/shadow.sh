@@ -8,6 +8,7 @@ lab_up records
 LAB_SOCKET=control.sock.shadow
 
 baton_prints() { lab_baton "$1" | grep -- "$2"; }
+has_event() { lab_baton history --events | grep -- "$1"; }
 # Prints the addresses of all servers, and the last start and stop of their units.
 state() {
     cat "$LAB_DIR/evidence/presence"
@@ -34,7 +35,7 @@ check "an operator's command is refused" not lab_baton failover mail --to server
 lab_on server01 ip address del "$LAB_FLOATING/24" dev $LAB_INTERFACE && lab_serve_on server02 &&
     lab_on client ip neighbour flush all || exit 2
 check "batond follows a manual move" wait_for 30 lab_is_active server02
-check "the history says why" baton_prints history 'another tool has moved the service'
-check "server02 is not reported as an unexpected instance" not baton_prints history unexpected-instance
+check "the history says why" has_event 'another tool has moved the service'
+check "server02 is not reported as an unexpected instance" not has_event unexpected-instance
 check "batond has installed nothing" not lab_on server01 test -e /run/baton-mail-shutdown -o -e /etc/baton-node -o -e /run/baton-permit
 check "batond ends" lab_stop_batond

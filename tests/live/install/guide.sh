@@ -55,7 +55,7 @@ check "the manual's ssh command logs in as Baton does" run_on_controller baton-f
 check "a host key is replaced" run_on_controller baton-failures.7 new-key
 check "Baton can still log in" run_on_controller baton-failures.7 as-baton
 check "history" run_on_controller $page history
-check "the history shows the restart" output_has "restart in place"
+check "the history shows the restart" output_has "repaired server01"
 check "nothing has moved" wait_for 10 lab_is_active server01
 
 # ---- A key that works only from the controller ---------------------------------------------------

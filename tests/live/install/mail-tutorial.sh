@@ -92,7 +92,7 @@ check "the move and its return" manual_type server03 $page move
 check "the test message has arrived" messages_expect TEST
 check "no message reports a failure" not grep -rE 'Subject.*(fail[eu]|DOWN)' "$MAILBOX"
 
-shows_restart() { manual_type server03 $page history | grep 'restart in place.*ok'; }
+shows_restart() { manual_type server03 $page history | grep 'repaired server01'; }
 check "Postfix is killed" manual_type server01 $page kill
 check "... and restarted" wait_for 60 shows_restart
 require "... and all is well" wait_for 60 lab_all_well server01

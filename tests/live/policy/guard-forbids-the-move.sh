@@ -19,4 +19,4 @@ check "the alarm names the guard and the command" wait_for 90 lab_log_has 'baton
 check "the service has not moved" not lab_log_has 'failover begins'
 touch "$LAB_DIR/may-move"
 check "server02 takes over when the arbiter agrees" wait_for 60 lab_is_active server02
-check "the history names the transition" grep -q 'FailingOver, .*own.lua:2' <(lab_baton history)
+check "the history names the transition" grep -q 'FailingOver, .*own.lua:2' <(lab_baton history --events)

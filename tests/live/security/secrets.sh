@@ -113,7 +113,7 @@ query_all() {
         curl -s -m 10 --cacert "$work/state/api.crt" -H "@$work/secrets/header" "https://localhost:$api$path" >>"$work/answers"
         curl -s -m 10 --cacert "$work/state/api.crt" -H "@$work/secrets/wrong" "https://localhost:$api$path" >>"$work/answers"
     done
-    for args in "status --json" "history --json --observations --limit 5000" "status files --why" "token list" "status --servers files --json" "preflight files --json"; do
+    for args in "status --json" "history" "history --json --observations --limit 5000" "status files --why" "token list" "status --servers files --json" "preflight files --json"; do
         # shellcheck disable=SC2086 # words
         BATON_SOCKET=$work/control.sock timeout 60 "$build/tools/baton/baton" $args >>"$work/answers" 2>&1
     done

@@ -54,6 +54,10 @@ const struct option_row option_rows[] = {
     {"history", "since", TEXT(since, "TIME"),
      "start time: 30m, 2h, 3d ago or 2026-11-24T21:59:00Z"},
     {"history", "until", TEXT(until, "TIME"), "end time, written as for --since"},
+    {"history", "incidents", FLAG(incidents), "list incidents, also with --json or --limit"},
+    {"history", "events", FLAG(events),
+     "list the journal's events; implied by --json, and\n"
+     "by the options below except --journal"},
     {"history", "node", TEXT(node, "NODE"), "show only events about this server"},
     {"history", "kind", TEXT(kind, "KIND"),
      "only rows of these kinds, such as grant or\n"

@@ -1,5 +1,5 @@
 /* baton history: prints the journal's rows, fetched from batond or read from the journal file. */
-#include "baton/cli/baton.h"
+#include "baton/operate/history.h"
 
 #include "live/journal/journal.h"
 
@@ -216,12 +216,7 @@ static int64_t print_first_rows(const struct args *args, const json_t *rows)
     return print_rows(args, rows, 0);
 }
 
-/* The time range of the query, in wall-clock milliseconds; 0 means no bound. */
-struct span {
-    int64_t since_ms, until_ms;
-};
-
-static int print_from_journal(const struct args *args, const struct span *span)
+static int print_from_journal(const struct args *args, const struct period *period)
 {
     struct journal_query query = {
         .group = args_group_name(args),
@@ -229,8 +224,8 @@ static int print_from_journal(const struct args *args, const struct span *span)
         .kind = args->kind,
         .probe = args->probe,
         .search = args->search,
-        .since_ms = span->since_ms,
-        .until_ms = span->until_ms,
+        .since_ms = period->since_ms,
+        .until_ms = period->until_ms,
         .limit = get_limit(args),
         .observations = args->observations,
     };
@@ -255,7 +250,7 @@ static void set_optional_string(json_t *request, const char *key, const char *te
 }
 
 /* Builds a request for the newest rows, or for all rows after the ID `after` if that is not 0. */
-static json_t *build_request(const struct args *args, const struct span *span, int64_t after)
+static json_t *build_request(const struct args *args, const struct period *period, int64_t after)
 {
     json_int_t limit = get_limit(args);
     json_t *request = client_new_request("GET /v1/history", NULL);
@@ -267,11 +262,11 @@ static json_t *build_request(const struct args *args, const struct span *span, i
     set_optional_string(request, "kind", args->kind);
     set_optional_string(request, "search", args->search);
     set_optional_string(request, "probe", args->probe);
-    if (span->since_ms != 0) {
-        json_object_set_new(request, "since", json_integer(span->since_ms));
+    if (period->since_ms != 0) {
+        json_object_set_new(request, "since", json_integer(period->since_ms));
     }
-    if (span->until_ms != 0) {
-        json_object_set_new(request, "until", json_integer(span->until_ms));
+    if (period->until_ms != 0) {
+        json_object_set_new(request, "until", json_integer(period->until_ms));
     }
     if (after != 0) {
         json_object_set_new(request, "after", json_integer(after));
@@ -280,7 +275,7 @@ static json_t *build_request(const struct args *args, const struct span *span, i
 }
 
 /* Polls batond and prints new rows, until stdout is closed or batond disconnects. */
-static int follow_history(const struct args *args, const struct span *span, int64_t last)
+static int follow_history(const struct args *args, const struct period *period, int64_t last)
 {
     struct client *client = client_open(args);
     bool gone = false;
@@ -291,7 +286,7 @@ static int follow_history(const struct args *args, const struct span *span, int6
     }
     while (ferror(stdout) == 0) {
         json_t *answer = client_request_pages(
-            client, build_request(args, last == 0 ? span : &(struct span){0}, last),
+            client, build_request(args, last == 0 ? period : &(struct period){0}, last),
             CLIENT_NO_TIMEOUT, &gone);
 
         if (answer == NULL) {
@@ -319,18 +314,28 @@ static bool parse_time_option(
     return false;
 }
 
+static bool has_event_option(const struct args *args)
+{
+    bool filters =
+        args->node != NULL || args->kind != NULL || args->search != NULL || args->probe != NULL;
+
+    return filters || args->events || args->observations || args->follow || is_csv_requested(args);
+}
+
 int command_history(const struct args *args)
 {
-    struct span span = {0};
+    bool names_incidents = args->incidents || args->n_args > 1;
+    bool implies_events = has_event_option(args) || args->json || args->limit != 0;
+    struct period period = {0};
     int64_t last;
     json_t *answer;
     int code;
 
-    if (!parse_time_option(args, "since", args->since, &span.since_ms) ||
-        !parse_time_option(args, "until", args->until, &span.until_ms)) {
+    if (!parse_time_option(args, "since", args->since, &period.since_ms) ||
+        !parse_time_option(args, "until", args->until, &period.until_ms)) {
         return BATON_USAGE;
     }
-    if (span.until_ms != 0 && span.since_ms > span.until_ms) {
+    if (period.until_ms != 0 && period.since_ms > period.until_ms) {
         return print_error(
             args, BATON_USAGE, "usage", "--since %s is later than --until %s", args->since,
             args->until);
@@ -344,14 +349,23 @@ int command_history(const struct args *args)
         return print_error(
             args, BATON_USAGE, "usage", "--follow and --until exclude each other: leave one out");
     }
-    if (args->journal != NULL) {
-        return print_from_journal(args, &span);
+    if (names_incidents && has_event_option(args)) {
+        return print_error(
+            args, BATON_USAGE, "usage",
+            "incidents take only --since, --until, --limit, --journal and --json; the other "
+            "options are for --events");
     }
-    answer = client_request(args, build_request(args, &span, 0), &code);
+    if (names_incidents || !implies_events) {
+        return incidents_show(args, &period);
+    }
+    if (args->journal != NULL) {
+        return print_from_journal(args, &period);
+    }
+    answer = client_request(args, build_request(args, &period, 0), &code);
     if (answer == NULL) {
         return code;
     }
     last = print_first_rows(args, json_object_get(answer, "rows"));
     json_decref(answer);
-    return args->follow ? follow_history(args, &span, last) : BATON_DONE;
+    return args->follow ? follow_history(args, &period, last) : BATON_DONE;
 }

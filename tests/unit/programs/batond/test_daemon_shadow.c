@@ -210,7 +210,7 @@ TEST(shadow_reports_what_it_would_do_and_changes_nothing)
     run_baton(SHADOW_SOCKET, "status mail --why");
     assert_output("SHADOW  takes no action");
     assert_output("not allowed now: shadow mode moves nothing, and this move was already reported");
-    run_baton(SHADOW_SOCKET, "history mail");
+    run_baton(SHADOW_SOCKET, "history mail --events");
     assert_output("would have failed over from server01 to server02, epoch 2");
     assert_output("would run on the controller: rm -f ");
     ck_assert_ptr_eq(strstr(out, "epoch 2\n"), NULL); /* no grant */
@@ -248,7 +248,7 @@ TEST(shadow_follows_a_move_by_another_tool)
     write_file("up-server02", "");
     wait_for_status(SHADOW_SOCKET, "* server02  Active");
     ck_assert(!file_exists("up-server01") && file_exists("up-server02"));
-    run_baton(SHADOW_SOCKET, "history mail");
+    run_baton(SHADOW_SOCKET, "history mail --events");
     assert_output("another tool has moved the service");
     ck_assert_ptr_eq(strstr(out, "unexpected-instance"), NULL);
 }

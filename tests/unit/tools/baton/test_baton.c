@@ -104,7 +104,7 @@ TEST(why_gives_the_guards_reason)
 
 TEST(history_prints_rows_and_reads_times)
 {
-    cli_run("history mail --since 2h");
+    cli_run("history mail --since 2h --events");
     cli_expect_exit(0);
     cli_expect("2025-11-24T21:59:00.120Z");
     cli_expect("server01");

@@ -268,7 +268,7 @@ static const struct {
     int columns; /* terminal width; 0 for a pipe */
     const char *expected[6];
 } commands[] = {
-    {"history mail",
+    {"history mail --events",
      ROWS,
      110,
      {"11-14 22:13:20  server01  stop smtp (attempt 2) fail: asked", "failover begins: smtp failed",
@@ -340,6 +340,8 @@ static const struct {
     {"help token add", "", 0, {"usage: baton token add NAME"}},
     {"status --wach", "", 0, {"--wach: there is no such option"}},
     {"status --watch=no", "", 0, {"--watch=no: the option takes no value"}},
+    {"history mail x", "", 0, {"\"x\" is no ID"}},
+    {"history mail 3 --follow", "", 0, {"the other options are for --events"}},
     {"history --since", "", 0, {"--since: the option needs a value"}},
     {"history --since 1h --until 2h", "", 0, {"--since 1h is later than --until 2h"}},
     {"token add ann", "", 0, {"--role is required: observer can only read"}},

@@ -1,0 +1,15 @@
+/* Declarations shared by the two forms of baton history: incidents, and the journal's rows. */
+#ifndef BATON_OPERATE_HISTORY_H
+#define BATON_OPERATE_HISTORY_H
+
+#include "baton/cli/baton.h"
+
+/* The time range of a query, in wall-clock milliseconds; 0 means no bound. */
+struct period {
+    int64_t since_ms, until_ms;
+};
+
+/* Prints the period's incidents, or the one that the arguments name. Returns the exit code. */
+int incidents_show(const struct args *args, const struct period *period);
+
+#endif
