@@ -46,7 +46,7 @@ const struct command commands[] = {
      "  baton preflight --script baton-check.ps1\n"
      "  baton preflight --json | jq '.groups[].checks[] | select(.outcome != \"ok\")'\n"},
     {"status", "[GROUP]", 0, 1, command_status,
-     "show each group's active node, node states and running moves", NULL,
+     "show where each group runs, and its problems", NULL,
      "  baton status\n"
      "  baton status mail --watch\n"
      "  baton status mail --why\n"

@@ -42,8 +42,12 @@ static char *format_chunk(struct api *api, int64_t *at, size_t *len)
     if (facts.in_pool && *at == 0) { /* the daemon's own metrics are all in the first chunk */
         facts.pool = roster_to_json(setup->roster);
     }
+    if (*at == 0) {
+        facts.problems = collect_list_problems(api->control, facts.pool);
+    }
     facts.lease_valid = facts.in_pool && roster_has_lease(setup->roster);
     text = metrics_format_chunk(api->control->metrics, &facts, METRICS_PIECE, at, len);
+    json_decref(facts.problems);
     json_decref(facts.pool);
     return text;
 }

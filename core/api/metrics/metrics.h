@@ -36,6 +36,7 @@ struct metrics_facts {
     int64_t journal_write_errors;    /* failed journal writes since startup */
     bool in_pool, lease_valid;       /* is in a controller pool; its etcd lease is valid */
     struct json_t *pool;             /* the result of roster_to_json, or NULL */
+    struct json_t *problems;         /* the result of collect_list_problems, or NULL */
 };
 
 /* Returns the next chunk of metrics: about `want` bytes of complete ASCII lines, which the caller

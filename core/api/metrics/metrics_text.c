@@ -1,4 +1,5 @@
 /* Defines each metric (name, type, help text) and the function that writes its samples. */
+#include "api/client.h"
 #include "api/metrics/metrics_internal.h"
 #include "api/status/node_view.h"
 #include "base/text.h"
@@ -18,6 +19,7 @@ struct cursor { /* the metric, group, node and probe being written */
     struct metrics_page *page;
     const char *name;
     const struct metrics_facts *facts;
+    struct world *world;
     const struct metrics_group *m;
     const struct controller *controller;
     const struct group *group;
@@ -85,7 +87,38 @@ static void write_pool_problems(struct cursor *cursor)
     }
 }
 
+static void add_problem_labels(struct cursor *cursor, const json_t *problem)
+{
+    exposition_add_label(&cursor->labels, "code", json_text_at(problem, "code"));
+    exposition_add_label(&cursor->labels, "subject", json_text_at(problem, "subject"));
+    exposition_add_label(&cursor->labels, "item", json_text_at(problem, "item"));
+    exposition_add_label(&cursor->labels, "severity", json_text_at(problem, "severity"));
+}
+
+static void write_daemon_problems(struct cursor *cursor)
+{
+    for (size_t i = 0; i < json_array_size(cursor->facts->problems); i++) {
+        add_problem_labels(cursor, json_array_get(cursor->facts->problems, i));
+        write_sample(cursor, 1);
+        cursor->labels.len = 0;
+    }
+}
+
 /* ---- Groups --------------------------------------------------------------------------------- */
+
+static void write_group_problems(struct cursor *cursor)
+{
+    json_t *status = control_json_status(cursor->controller, cursor->world), *problem;
+    size_t len = cursor->labels.len, i;
+
+    json_array_foreach(json_object_get(status, "problems"), i, problem)
+    {
+        add_problem_labels(cursor, problem);
+        write_sample(cursor, 1);
+        cursor->labels.len = len;
+    }
+    json_decref(status);
+}
 
 static void write_group_active(struct cursor *cursor)
 {
@@ -444,7 +477,11 @@ static const struct metric {
     {"baton_pool_problem", DAEMON, "gauge", write_pool_problems,
      "In a pool of controllers: 1 for each problem, by member and code (member-missing, "
      "member-differs, no-controller or no-etcd). Absent if there is none."},
+    {"baton_daemon_problem", DAEMON, "gauge", write_daemon_problems,
+     "1 for each problem that belongs to no group. Absent if there is none."},
 
+    {"baton_problem", GROUP, "gauge", write_group_problems,
+     "1 for each problem of the group, as in baton status. Absent if there is none."},
     {"baton_group_active", GROUP, "gauge", write_group_active,
      "1 while a node of the group is Active; 0 if none is, or if clients get no answer."},
     {"baton_outage_seconds_total", GROUP, "counter", write_outage,
@@ -603,7 +640,11 @@ char *metrics_format_chunk(
 {
     static const size_t count = sizeof metric_table / sizeof metric_table[0];
     struct metrics_page page = {0};
-    struct cursor cursor = {.page = &page, .facts = facts, .now_ms = world_now_ms(metrics->world)};
+    struct cursor cursor = {
+        .page = &page,
+        .facts = facts,
+        .world = metrics->world,
+        .now_ms = world_now_ms(metrics->world)};
     size_t i = (size_t)(*at >> 32); /* `*at` is metric index << 32 | group number */
     int32_t after = (int32_t)*at;
 

@@ -9,7 +9,7 @@ for server in "${LAB_SERVERS[@]}"; do lab_on "$server" cp /etc/systemd/system/re
 # shellcheck disable=SC2034  # for the lab: no port shows the old unit
 SERVICE_SETTINGS=(unit=records.service)
 lab_guard "${LAB_QUICK[@]}"
-is_pending() { lab_baton status | grep pending; }
+is_pending() { lab_baton status --details | grep pending; }
 lab_configure "${LAB_QUICK[@]}" unit=records2.service && lab_baton reload >/dev/null && wait_for 30 is_pending ||
     lab_broken "can't replace the unit"
 

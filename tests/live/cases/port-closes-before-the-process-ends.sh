@@ -5,7 +5,7 @@
 lab_enter systemd "$@"
 lab_up records
 lab_guard "${LAB_QUICK[@]}"
-status_matches() { lab_baton status | grep -E "$1"; }
+status_matches() { lab_baton status --details | grep -E "$1"; }
 
 { lab_baton pause --reason "an upgrade" && lab_on server01 systemctl stop records &&
     lab_by_hand server01 sh -c "SHUTDOWN=10 $START_DAEMON" && wait_for 30 lab_served && lab_baton resume; } >/dev/null ||

@@ -14,7 +14,7 @@ from=${2:-packages} LAB_GROUP=redis LAB_SERVERS+=(server04 server05) XML=/etc/ba
 
 on() { lab_on "$1" sh -ec "export DEBIAN_FRONTEND=noninteractive; $2" </dev/null; }
 said() { grep -E -- "$1" "$LAB_DIR/said" || { cat "$LAB_DIR/said" && false; }; }
-status_has() { lab_baton status "$1" | tee /dev/stderr | grep -Eq -- "$2"; }
+status_has() { lab_baton status "$1" --details | tee /dev/stderr | grep -Eq -- "$2"; }
 both_have() { status_has redis "$1" && status_has web "$1"; }
 daemon_pid() { on server03 'systemctl show -p MainPID batond'; }
 is_clean() { on "$1" '! { ls -d /run/baton* /var/lib/baton-f* /usr/local/sbin/baton-node

@@ -141,7 +141,7 @@ ok "preflight warns" preflight fail node.pem
 ok "batond --check warns" grep "warning: the client certificate for etcd expires" \
     <("$build/core/programs/batond/batond" --check --config baton.xml 2>&1)
 run_baton pause files >/dev/null
-ok "a pause does not hide it" baton_exits 1 "paused.*Also, the client certificate for etcd" check
+ok "a pause does not hide it" baton_exits 1 "paused.*needs attention: the client certificate for etcd" check
 run_baton resume files >/dev/null
 
 cp node.pem "$ca/server01.pem"

@@ -125,7 +125,7 @@ names_controller() { of 1 status "$group" | grep -q "; controller control02"; }
 ok "another controller names the group's controller" names_controller
 lists_controllers() { of 1 status | grep -q "control03: runs"; }
 ok "the status lists the other controllers" lists_controllers
-shows_all() { [ "$(of 1 status | grep -c '^files[0-9]* runs on')" = $GROUPS_ALL ]; }
+shows_all() { [ "$(of 1 status | grep -c '^files[0-9]*  *runs on')" = $GROUPS_ALL ]; }
 ok "one controller shows all groups" shows_all
 get_revision() { etcdctl get none --write-out json | jq -e .header.revision; }
 writes_nothing() {

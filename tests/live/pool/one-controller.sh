@@ -27,7 +27,7 @@ edit_config() { lab_on "$1" sed -i "$2" /etc/baton/baton.xml && pool_at "$1" lab
 LAB_AT=server01
 require "the third machine runs the group" wait_for 60 lab_status '.controller == "server03" and .phase == "running"'
 require "another member shows the group" wait_for 30 lab_all_well server01
-check "and who runs it" prints 'server03: runs mail' status
+check "and who runs it" prints 'server03: runs mail' status --details
 check "the pool has no problem" has_problems ''
 
 check "a refusal is passed on" not lab_baton failover --to server01

@@ -82,7 +82,7 @@ is_powerless() { # WHO [USER]
     is "$1" "$work/nodes/$1.told" Seccomp 2
 }
 
-status_has() { run_baton status | grep -qF "$1"; } # TEXT
+status_has() { run_baton status --details | grep -qF "$1"; } # TEXT
 no_runner() { ! pgrep -u www-data -x baton-runner >/dev/null; }
 
 is_denied() { # PROGRAM CALL: the call must fail in the program if it works in this shell

@@ -118,12 +118,12 @@ ready() { lab_baton status $LAB_GROUP --json | jq -e ".groups[0].readiness | ($1
 check "server01 is adopted" wait_for 60 lab_all_well server01
 check "each check is made" wait_for 60 ready '[.checks[].since] | all'
 check "only the drill is missing" ready '[.checks[] | select(.outcome != "ok") | .name] == ["drill"] and (.ok | not)'
-check "status has a readiness line" grep -q "ready  .. of .. periodic checks passed; no planned move has been tested" <(lab_baton status)
+check "the missing drill is advice" grep -q "^advice  *No planned move was tested" <(lab_baton status --details)
 check "a move there" lab_baton failover --wait
 check "server01 is ready again" wait_for 60 lab_all_well server02
 check "and back" lab_baton failback --wait
 check "the two moves count as a drill: all checks pass" wait_for 60 ready '.ok'
-all_checks_pass() { lab_baton status | grep -E '  ready  ([0-9]+) of \1 periodic checks passed$'; }
+all_checks_pass() { lab_baton status --details | grep -E '^  ([0-9]+) of \1 periodic checks passed$'; }
 check "status reports that all checks pass" wait_for 30 all_checks_pass
 check "and preflight" with_config preflight
 check "the ready hook ran" wait_for 20 grep -q "^ready" "$LAB_DIR/controller/told"

@@ -343,6 +343,8 @@ static void report_result(struct change *change)
                client_now_ms() < end_ms) {
             usleep(POLL_US);
         }
+        status_await_checks(&change->daemon, change->group[i]->name);
+        fetch_status(change);
         headline = json_object_get(get_status(change, i), "headline");
         fprintf(
             change->wizard.out, "%s %s. %s\n", change->group[i]->name,

@@ -35,7 +35,7 @@ struct args {
     const char *socket; /* --socket, else $BATON_SOCKET, else SOCKET_DEFAULT */
     bool json, watch, wait, force, observations, follow, all, strict, dry_run, yes, undo, clean;
     bool cancel, really, decisions, conditions, end, test_fence;
-    bool verbose, help, why, list_servers;
+    bool verbose, help, why, details, list_servers;
     const char *to, *reason, *since, *until, *journal, *format, *config, *lua, *group;
     const char *junit, *html, *out, *script, *nlb, *role, *expires;
     const char *node, *kind, *search, *probe, *at;
@@ -104,8 +104,12 @@ int command_notify_test(const struct args *args);
 
 void status_print_alert(FILE *out, const json_t *group); /* monitoring.c */
 
-int watch_status(const struct args *args);          /* watch.c */
-void status_print(FILE *out, const json_t *status); /* prints a response to GET /v1/groups */
+int watch_status(const struct args *args); /* watch.c */
+/* Prints a response to GET /v1/groups. */
+void status_print(FILE *out, const struct args *args, const json_t *status);
+/* If the group's periodic checks have not all run yet, has batond run them now, and waits up to 20
+ * s for them. Until then, no standby is called ready. */
+void status_await_checks(const struct args *args, const char *group);
 /* Prints a group's one-line summary. Returns the exit code. */
 int status_show_summary(const struct args *args);
 
@@ -132,8 +136,8 @@ int what_if_simulate(const struct args *args, const char *file, char **words, in
 int what_if_command(const struct args *args, json_t *request);
 int what_if_reload(const struct args *args, json_t *request);
 
-void status_print_drill(FILE *out, const json_t *group);                     /* drill.c */
-void status_print_maintenance(FILE *out, const json_t *group, bool advises); /* maintenance.c */
+void status_print_drill(FILE *out, const json_t *group);       /* drill.c */
+void status_print_maintenance(FILE *out, const json_t *group); /* maintenance.c */
 /* Formats a history row as "21:59:03  server01  Active -> Degraded …" (history.c). */
 const char *history_format_line(const json_t *row, char *text, size_t size);
 

@@ -23,6 +23,7 @@ const struct option_row option_rows[] = {
     {"status", "watch", FLAG(watch),
      "keep showing changes: redrawn on a terminal ('q' quits),\n"
      "one line for each event in a pipe"},
+    {"status", "details", FLAG(details), "also show resources, probes, checks and controllers"},
     {"status", "why", FLAG(why), "show only what keeps the service from moving"},
     {"status", "servers", FLAG(list_servers), "ask each server what runs there; needs no batond"},
     {"status", "config", TEXT(config, "FILE"), "with --servers: batond's configuration"},

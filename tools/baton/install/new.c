@@ -416,12 +416,18 @@ static bool wait_until_ready(struct wizard *wizard, const struct args *args)
         ready = is_failover_ready(status);
         gone = gone || !json_bool_at(status, "ok");
     }
+    if (ready) {
+        status_await_checks(args, wizard->group);
+        json_decref(status);
+        status = client_request_pages(
+            client, client_new_status_request(wizard->group), SERVING_MS, &gone);
+    }
     client_close(client);
     if (ready && args->json) {
         print_json(status);
     } else if (json_bool_at(status, "ok")) {
         fputc('\n', wizard->out);
-        status_print(wizard->out, status);
+        status_print(wizard->out, args, status);
     }
     json_decref(status);
     return ready || new_fail(

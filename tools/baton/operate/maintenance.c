@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-void status_print_maintenance(FILE *out, const json_t *group, bool advises)
+void status_print_maintenance(FILE *out, const json_t *group)
 {
     const json_t *node;
     char at[64];
@@ -26,13 +26,6 @@ void status_print_maintenance(FILE *out, const json_t *group, bool advises)
                 format_wall_time(until_ms, false, at, sizeof at));
         }
         fprintf(out, " (%s)\n", json_text_at(node, "maintenance"));
-        if (advises && !json_is_string(json_object_get(node, "maintenance_until"))) {
-            fprintf(
-                out, "    %sto do: baton maintenance %s --end, when the work is done\n",
-                json_bool_at(node, "maintenance_forgotten") ? "Was the maintenance forgotten?\n    "
-                                                            : "",
-                json_text_at(node, "name"));
-        }
     }
 }
 

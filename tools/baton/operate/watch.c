@@ -273,7 +273,7 @@ static void draw_screen(struct watch *watch)
         print_keyboard_help(out, watch->args);
     } else {
         print_connection_warning(out, watch, client_now_ms());
-        status_print(out, watch->status);
+        status_print(out, watch->args, watch->status);
     }
     fclose(out);
     fits = open_memstream(&folded, &folded_size);

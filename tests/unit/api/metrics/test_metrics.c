@@ -1,5 +1,6 @@
 /* Tests the Prometheus exposition with stub controllers: counters, histograms, escaping of names,
  * and the manual's list of metrics. */
+#include "api/client.h"
 #include "api/metrics/metrics.h"
 #include "unit.h"
 
@@ -42,6 +43,13 @@ struct policy_usage policy_get_usage(const struct policy *policy)
     (void)policy;
     return (struct policy_usage){
         .memory = 4096, .memory_max = 1 << 20, .entries = 7, .ran_ns = 1500000};
+}
+
+json_t *control_json_status(const struct controller *controller, struct world *unused)
+{
+    (void)controller;
+    (void)unused;
+    return json_pack("{s:[{s:s,s:s}]}", "problems", "code", "paused", "severity", "warning");
 }
 
 void controller_assess_service(const struct controller *controller, struct controller_service *out)

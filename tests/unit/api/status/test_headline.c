@@ -68,6 +68,8 @@ static const char *read_status(void)
     return text;
 }
 
+#define PROBLEM(code, subject) "\"code\":\"" code "\",\"subject\":\"" subject "\""
+
 static const struct {
     const char *configuration, *events;
     int from_s, to_s;
@@ -113,9 +115,19 @@ static const struct {
     {"two-machines", "at(60, crash 'server01')", 100, 150,
      {"files runs on server02.", "server02 is the controller's own machine: if it dies, nothing fails over."}},
     {"two-machines", "at(60, failover())", 70, 100,
-     {"nothing fails over. To move the service away: baton failover files", "\"is_controller\":true"}},
+     {"To move the service away: baton failover files", PROBLEM("on-controller", "server02")}},
     {"two-machines", "at(60, crash_service 'server02')", 20, 100,
      {"files runs on server01. server02 is ready.\n"}},
+    {"generic-address", "at(50, pause()), at(60, crash 'server02')", 80, 120,
+     {PROBLEM("paused", ""), PROBLEM("no-standby", "server02")}},
+    {"generic-address", "at(50, pause()), at(60, crash_service 'server01')", 70, 150,
+     {PROBLEM("paused", ""), PROBLEM("down", "server01")}},
+    {"generic-address", "at(50, pause()), at(60, crash 'server01')", 80, 150,
+     {PROBLEM("down", "server01"), "\"level\":\"critical\""}},
+    {"generic-address", "at(50, pause()), at(60, hang_service 'server01')", 110, 150,
+     {PROBLEM("down", "server01")}},
+    {"generic-address", "at(30, crash 'server02'), at(60, upgrade_service('server01', 100))", 70, 120,
+     {PROBLEM("down", "server01"), PROBLEM("no-standby", "server02")}},
     /* clang-format on */
 };
 

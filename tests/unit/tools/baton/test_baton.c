@@ -53,7 +53,7 @@ FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
 TEST(status_shows_the_owner_and_why_nothing_moves)
 {
-    cli_run("status mail");
+    cli_run("status mail --details");
     cli_expect_exit(0);
     cli_expect("mail runs on server01. server02 is ready. Nothing to do.");
     cli_expect("* server01");
@@ -63,9 +63,45 @@ TEST(status_shows_the_owner_and_why_nothing_moves)
     cli_expect_not("BLOCKED");
 }
 
+static int count_output_lines(void)
+{
+    int count = 0;
+
+    for (const char *at = cli_out; *at != '\0'; at++) {
+        count += *at == '\n';
+    }
+    return count;
+}
+
+TEST(status_of_a_healthy_group_is_its_sentence_and_its_servers)
+{
+    cli_run("status mail");
+    cli_expect("Nothing to do.\n* server01  Active   for ");
+    cli_expect("healthy\n  server02  Standby  for ");
+    ck_assert_int_eq(count_output_lines(), 3);
+}
+
+TEST(status_gives_each_group_one_row_and_the_troubled_one_comes_first)
+{
+    cli_run("status");
+    ck_assert_ptr_eq(strstr(cli_out, "empty may be DOWN"), cli_out);
+    cli_expect("\nmail  runs on server01. server02 is ready.\n");
+    cli_expect("baton status empty\n");
+    cli_run_on_tty(70, "status");
+    ck_assert_int_eq(count_output_lines(), 3);
+}
+
+TEST(metrics_list_the_problems)
+{
+    cli_run("check --format prometheus");
+    cli_expect("baton_problem{group=\"empty\",code=\"blocked\",subject=\"server01\",item="
+               "\"unconfirmed\",severity=\"critical\"} 1");
+    cli_expect("baton_problem{group=\"empty\",code=\"down\"");
+}
+
 TEST(status_of_a_blocked_group_gives_advice)
 {
-    cli_run("status empty");
+    cli_run("status empty --details");
     cli_expect("empty may be DOWN for 1 min 30 s. server01 does not answer. ");
     cli_expect("BLOCKED (unconfirmed) for 1 min 25 s");
     cli_expect("baton confirm-stopped empty server01 --reason");
@@ -134,7 +170,7 @@ TEST(drill_is_planned_shown_and_cancelled)
     cli_expect("planned already");
     cli_run("drill mail --cancel");
     cli_expect_exit(0);
-    cli_run("status mail");
+    cli_run("status mail --details");
     cli_expect("last drill done");
     cli_expect_not("planned for");
     cli_run("drill mail --at soon");

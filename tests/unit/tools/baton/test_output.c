@@ -188,7 +188,9 @@ static const struct {
      ":'running'}"
      "]",
      {"mail runs on b. Baton is paused"}},
-    {BLOCKED_BY("epoch") ",'paused':true,'paused_why':'new disks'", {"PAUSED  new disks"}},
+    {BLOCKED_BY("epoch") ",'paused':true,'paused_why':'new disks'",
+     {"warning   Baton is paused and moves nothing (new disks).\n          Is the work done?",
+      " // Also: Baton is paused"}},
 
     {HEALTHY ",'move':{'kind':'failover','from':'server01','target':'server02','for_ms':1500,'why':"
              "'smtp failed','steps':[" STEP("ok", ",'took_ms':20") "," STEP(
@@ -205,13 +207,15 @@ static const struct {
      {"2 unplanned moves within a day: no automatic move away from a working node for 4 min"}},
 
     {HEALTHY ",'readiness':{'checks':[" CHECK("ok", "") "]}",
-     {"ready  1 of 1 periodic checks passed"}},
-    {HEALTHY ",'readiness':{'checks':[" CHECK("ok", "") ",{'outcome':'unknown'}]}",
-     {"ready so far", "1 not run yet"}},
+     {"server02 is ready.", "  1 of 1 periodic checks passed"}},
+    {HEALTHY
+     ",'readiness':{'checks':[" CHECK("ok", "") ",{'node':'server02','outcome':'unknown'}]}",
+     {"OK - mail runs on server01. server02 is healthy, and still being checked.",
+      "1 not run yet"}},
     {HEALTHY ",'readiness':{'checks':[" CHECK("unknown", "no answer") "]}",
-     {"failover readiness unknown", "server02: the share is there: no answer, for 2 s"}},
+     {"can't tell whether server02 is ready", "has no result on server02: no answer."}},
     {HEALTHY ",'readiness':{'checks':[" CHECK("unknown", "") "," CHECK("fail", "not mounted") "]}",
-     {"NOT READY", "0 of 2 periodic checks passed", "To see what to do: baton preflight mail",
+     {"0 of 2 periodic checks passed", "To see what to do: baton preflight mail",
       "A failover may fail. The check \"the share is there\" failed on server02 1 s ago: not "
       "mounted."}},
 
@@ -221,6 +225,11 @@ static const struct {
      {"MAINTENANCE  server02 for 5 h", "baton maintenance server02 --end",
       "WARNING - mail runs on server01. server02 is in maintenance for 5 h: somebody may have "
       "forgotten to end the maintenance."}},
+
+    {HEALTHY ",'readiness':{'checks':[{'name':'drill','outcome':'fail','since':'x'}]}",
+     {"OK - mail runs on server01. server02 is ready. |", "advice    No planned move was tested"}},
+    {UNSEEN("60001") ",'readiness':{'checks':[" CHECK("fail", "not mounted") "]}",
+     {"server01. Baton has no status of server02", "warning   A failover may fail."}},
 
     {HEALTHY ",'shadow':true",
      {"SHADOW  takes no action; batond would not have moved", "This batond runs in shadow mode"}},
@@ -465,7 +474,8 @@ TEST_EACH(each_state_is_shown_with_advice, COUNT(cases))
         group, group);
     start_stub_daemon(HTTP_OK, answer);
     run_baton(0, "status mail");
-    run_baton(400, "status mail");
+    run_baton(0, "status mail --details");
+    run_baton(400, "status mail --details");
     run_baton(0, "status mail --why");
     run_baton(0, "check mail");
     run_baton(0, "check mail --format prtg");

@@ -39,7 +39,7 @@ static void tear_down(void)
 
 static void start_watch(int rows)
 {
-    cli = cli_begin_on_tty(rows, 80, "status mail --watch");
+    cli = cli_begin_on_tty(rows, 80, "status mail --watch --details");
 }
 
 static void assert_clean_exit(void)
