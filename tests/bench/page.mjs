@@ -20,6 +20,7 @@ for (let i = 0; i < Number(times) + 1; i++) {
     await page.locator(".verdict").waitFor();
     const one = page.locator(".row a").first();
     if (await one.count()) await one.click(); // the charts count as part of the page
+    await page.locator(".probes summary").first().click();
     await page.locator("canvas").first().waitFor();
     seen.push(await page.evaluate(() => {
         const parts = [...performance.getEntriesByType("navigation"), ...performance.getEntriesByType("resource")]

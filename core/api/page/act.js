@@ -4,7 +4,7 @@
 import { send_command } from "./api.js";
 import { el, patch_children, create_icon, format_elapsed } from "./dom.js";
 import { can_take_over, format_move_title, render_steps } from "./group.js";
-import { get_blocked_advice } from "./words.js";
+import { describe_resume } from "./words.js";
 
 const box = document.getElementById("ask");
 let ask = null; // { what, group, node, to, epoch, before, sent, busy, error, late, dry }
@@ -61,7 +61,7 @@ function render_consequence({ what, group, node, to }, rows) {
         el("p", null, `You confirm that ${node} is off, or does not serve ${name}. Baton starts ${name} on another server at once.`),
         el("p.bad", null, create_icon("warn"), ` If ${node} still serves, two servers write the same data.`),
         el("label.check", null, el("input", { type: "checkbox", required: true }), `I have seen that ${node} is off or stopped`)];
-    default: return el("p", null, group.blocked ? get_blocked_advice(group).risk
+    default: return el("p", null, group.blocked ? describe_resume(group)
         : `Baton checks all servers again, and resumes moving ${name} when necessary.`);
     }
 }
@@ -117,7 +117,7 @@ export async function submit_command_dialog(form) {
     const moves = what === "maintenance" && find_active_node(group)?.name === node;
     Object.assign(asked, { busy: true, error: null });
     try {
-        await send_command(group.name, what === "cancel" ? "drill" : maintains ? "maintenance" : what, {
+        const { changed } = await send_command(group.name, what === "cancel" ? "drill" : maintains ? "maintenance" : what, {
             reason, epoch,
             ...describe_command(asked),
             ...(until && { until: new Date(until).toISOString() }),
@@ -125,7 +125,9 @@ export async function submit_command_dialog(form) {
             ...(at && { at: new Date(at).toISOString() }),
         });
         Object.assign(asked, { busy: false, sent: Date.now() });
-        if (asked === ask && (at || (maintains && !moves) || ["pause", "resume", "start", "cancel"].includes(what))) box.close();
+        const is_immediate = ["pause", "resume", "start", "cancel"].includes(what) || (maintains && !moves);
+        const has_progress = changed !== false && !at && !is_immediate;
+        if (asked === ask && !has_progress) box.close();
     } catch (error) {
         Object.assign(asked, { busy: false, error: error.message });
     }

@@ -7,14 +7,16 @@ import { capitalize, el, patch_children, create_icon, format_duration } from "./
 import { open_event_stream } from "./events.js";
 import { render_group_page } from "./group.js";
 import { export_history, render_history_page, load_history, invalidate_history } from "./history.js";
-import { render_overview, render_pool_members, render_pool_problems, set_filter } from "./overview.js";
-import { to_group_state, kinds, get_headline } from "./words.js";
+import { invalidate_incidents, load_incidents, render_incidents_page, toggle_incident } from "./incidents.js";
+import { render_overview, render_pool_members, set_filter } from "./overview.js";
+import { kinds, get_headline } from "./words.js";
 
 const known = {
     me: null, groups: new Map(), group: null, machine: null, rows: null,
     moves: new Map(), // group name → its running or last move
-    lost: null, heard: Date.now(), problem: null,
-    pool: null, // the members and problems, if several controllers share the groups
+    lost: null, heard: Date.now(), error: null,
+    problems: [], // of batond and its pool
+    pool: null, // the members, if several controllers share the groups
 };
 let stream, followed;
 
@@ -22,10 +24,12 @@ let stream, followed;
 
 function get_route() {
     const [path, query] = location.hash.slice(1).split("?"), [, view, name] = path.split("/");
-    if (view === "history") return { view, filter: Object.fromEntries(new URLSearchParams(query)) };
+    const filter = Object.fromEntries(new URLSearchParams(query));
+    const only = known.groups.size === 1 ? [...known.groups.keys()][0] : ""; // a single group needs no overview
+    if (view === "history") return { view, filter };
+    if (view === "incidents") return { view, name: filter.group ?? only };
     if (view === "group") return { view, name: decodeURIComponent(name) };
-    const alone = known.groups.size === 1; // with a single group, skip the overview
-    return alone ? { view: "group", name: [...known.groups.keys()][0], alone } : { view: "all" };
+    return only ? { view: "group", name: only } : { view: "all" };
 }
 
 // ---- updating the state -------------------------------------------------------------------
@@ -46,7 +50,7 @@ function store_group(group) {
     if (move) move.steps = move.steps.map(add_start_time);
     if (move && before?.id !== move.id) known.moves.set(group.name, { ...move, at: now - move.for_ms });
     else if (move && !before.ended) Object.assign(before, move, { steps: move.steps.map((step, i) => pick_newer_step(before.steps[i], step)) });
-    known.groups.set(group.name, to_group_state(group));
+    known.groups.set(group.name, group);
     return group;
 }
 
@@ -89,7 +93,10 @@ function on_stream_event(kind, data) {
     else if (kind === "lost") reload_all_groups();
     else if (kind === "step" || kind === "move") apply_step_event({ ...data, event: kind });
     else if (kind === "notice" && data.notice in ends) apply_move_end(known.moves.get(data.group), data);
-    if (kind !== "observation") schedule_group_reload();
+    if (kind !== "observation") {
+        invalidate_incidents();
+        schedule_group_reload();
+    }
     schedule_render();
 }
 
@@ -119,18 +126,24 @@ async function reload_group() {
     if (reloading) return (reload_pending = true);
     reloading = true;
     try {
-        const [{ group, controllers }, { rows }] = await Promise.all([get_json("groups/" + encodeURIComponent(name)),
+        const [{ group, controllers, problems }, { rows }] = await Promise.all([get_json("groups/" + encodeURIComponent(name)),
             get_json("history", { group: name, kind: kinds["Main events"], limit: 60 }).catch(skip_unavailable_history)]);
-        known.pool = controllers;
-        if (get_route().name === name) Object.assign(known, { group: store_group(group), rows: rows.reverse(), problem: null });
+        Object.assign(known, { pool: controllers, problems });
+        if (rows.at(-1)?.id !== known.rows?.[0]?.id) invalidate_incidents(); // a remote group sends no events
+        if (get_route().name === name) Object.assign(known, { group: store_group(group), rows: rows.reverse(), error: null });
         if (known.group === group && is_remote(group)) update_remote_move(group, rows);
     } catch (error) {
-        if (error instanceof ApiError) known.problem = error;
+        if (error instanceof ApiError) known.error = error;
     }
     reloading = false;
     schedule_render();
     if (reload_pending) schedule_group_reload();
     reload_pending = false;
+}
+
+function refresh_incidents() {
+    const { view, name } = get_route();
+    if (known.me && !known.lost && ["group", "incidents"].includes(view)) load_incidents(name, schedule_render);
 }
 
 let soon;
@@ -170,8 +183,8 @@ function subscribe_to_events() {
 }
 
 async function reload_all_groups() {
-    const { groups, controllers } = await get_json("groups");
-    known.pool = controllers;
+    const { groups, controllers, problems } = await get_json("groups");
+    Object.assign(known, { pool: controllers, problems });
     known.groups = new Map();
     groups.forEach(store_group);
     reload_group();
@@ -182,14 +195,14 @@ const is_unauthorized = error => error instanceof ApiError && error.status === 4
 async function start_session() {
     stream?.stop();
     stream = null;
-    known.problem = null;
+    known.error = null;
     try {
         known.me = await get_json("whoami");
         [known.machine] = await Promise.all([get_json("machine").then(({ machine }) => machine), reload_all_groups()]);
         on_route_change();
     } catch (error) {
         known.me = null;
-        known.problem = error;
+        known.error = error;
         if (!is_unauthorized(error)) setTimeout(start_session, 3000);
     }
     schedule_render();
@@ -198,11 +211,11 @@ async function start_session() {
 // ---- rendering ----------------------------------------------------------------------------
 
 function render_login_page() {
-    if (!is_unauthorized(known.problem)) return [el("p.soft", null, `No answer from Baton (${known.problem.message}). Trying again…`)];
+    if (!is_unauthorized(known.error)) return [el("p.soft", null, `No answer from Baton (${known.error.message}). Trying again…`)];
     return [el("form.login", { "data-on": "login" }, el("h1", null, "Sign in"),
         el("label", null, el("span", null, "Token"),
             el("input", { type: "password", name: "token", required: true, autocomplete: "current-password", autofocus: true })),
-        has_token() && el("p.bad", { role: "alert" }, known.problem.message),
+        has_token() && el("p.bad", { role: "alert" }, known.error.message),
         el("button.main", null, "Sign in"),
         el("p.soft", null, "To make a token, run this as root on the machine with batond: ",
             el("code", null, "baton token add NAME --role operator")),
@@ -211,20 +224,23 @@ function render_login_page() {
 
 function render_page() {
     const at = get_route();
-    if (!known.me) return known.problem ? render_login_page() : [el("p.soft", null, "Loading…")];
+    if (!known.me) return known.error ? render_login_page() : [el("p.soft", null, "Loading…")];
     if (at.view === "history") return render_history_page(at.filter, known.groups);
-    if (at.view === "all") return render_overview(known.groups);
-    if (known.problem) return [el("section.verdict", null, create_icon("unknown"), el("div", null, el("h1", null, "Not available"),
-        el("p", null, capitalize(known.problem.message), "."), el("p", null, el("a", { href: "#/" }, "All services"))))];
+    if (at.view === "incidents") return render_incidents_page(at.name, Boolean(known.pool));
+    if (at.view === "all") return render_overview(known);
+    if (known.error) return [el("section.verdict", null, create_icon("unknown"), el("div", null, el("h1", null, "Not available"),
+        el("p", null, capitalize(known.error.message), "."), el("p", null, el("a", { href: "#/" }, "All services"))))];
     if (known.group?.name !== at.name) return [el("p.soft", null, "Loading…")];
-    return render_group_page({ ...known, alone: at.alone, move: known.moves.get(at.name) });
+    return render_group_page({ ...known, move: known.moves.get(at.name) });
 }
 
+const is_history_shown = () => ["history", "incidents"].includes(get_route().view);
+
 function render_top_bar() {
-    const { view } = get_route(), here = name => ((view === "history") === (name === "history") ? "page" : null);
+    const here = name => (is_history_shown() === (name === "history") ? "page" : null);
     return [el("a.brand", { href: "#/" }, el("img", { src: "/icon.svg", alt: "", width: 24, height: 24 }), "Baton"),
         known.me && el("nav", null, el("a", { href: "#/", "aria-current": here("all") }, "Services"),
-            el("a", { href: "#/history", "aria-current": here("history") }, "History")),
+            el("a", { href: "#/incidents", "aria-current": here("history") }, "History")),
         known.me && el("span.me", null, known.me.name),
         known.me && has_token() && el("button.quiet", { type: "button", "data-do": "logout" }, "Sign out")].filter(Boolean);
 }
@@ -234,13 +250,13 @@ function schedule_render() {
     drawing ??= requestAnimationFrame(() => {
         drawing = null;
         const { lost, heard } = known, needs = [...known.groups.values()].filter(group => get_headline(group).level === "act").length;
-        const pool = known.me && get_route().view !== "history" && known.pool;
+        const pool = known.me && !is_history_shown() && known.pool;
         document.title = (needs ? `(${needs}) ` : "") + "Baton";
         patch_children(document.getElementById("top"), render_top_bar());
         patch_children(document.getElementById("link"), lost && known.me ? [el("p", null,
             el("b", null, lost.refused ? `Not live: ${lost.refused}. ` : `No connection for ${format_duration(Date.now() - lost.since)}. `),
             `What you see is ${format_duration(Date.now() - heard)} old. `, el("button", { type: "button", "data-do": "retry" }, "Try now"))] : []);
-        patch_children(document.getElementById("main"), [render_pool_problems(pool), render_page(), render_pool_members(pool)].flat(2).filter(Boolean));
+        patch_children(document.getElementById("main"), [render_page(), render_pool_members(pool)].flat(2).filter(Boolean));
         render_command_dialog({ group: known.group, move: known.moves.get(get_route().name), rows: known.rows });
         draw_charts();
         if (known.groups.size && !performance.getEntriesByName("status-shown").length) performance.mark("status-shown");
@@ -252,9 +268,11 @@ function schedule_render() {
 function on_route_change() {
     const at = get_route();
     if (at.view === "group" && known.group?.name !== at.name) known.group = known.rows = null;
-    known.problem = null;
+    known.error = null;
     subscribe_to_events();
     reload_group();
+    invalidate_incidents();
+    refresh_incidents();
     if (at.view === "history" && known.me) load_history(at.filter, schedule_render);
     schedule_render();
 }
@@ -276,6 +294,11 @@ document.addEventListener("click", event => {
     else if (what) open_command_dialog(what, known.group, button.dataset.node, schedule_render);
     schedule_render();
 });
+
+document.addEventListener("toggle", ({ target }) => {
+    if (target.dataset.incident) toggle_incident(target).then(schedule_render);
+    schedule_render();
+}, { capture: true }); // the event does not bubble
 
 document.addEventListener("submit", async event => {
     event.preventDefault();
@@ -316,11 +339,19 @@ document.addEventListener("visibilitychange", () => {
     else { invalidate_history(); reload_all_groups().then(on_route_change, on_route_change); }
 });
 matchMedia("(prefers-color-scheme: dark)").addEventListener("change", schedule_render);
-setInterval(() => { if (!document.hidden) schedule_render(); }, 1000);
+setInterval(() => {
+    if (document.hidden) return;
+    refresh_incidents();
+    schedule_render();
+}, 1000);
 setInterval(() => {
     if (document.hidden || known.lost) return;
     if (known.me && known.pool && get_route().view === "all") reload_all_groups().catch(() => {});
     else reload_group();
 }, 5000);
+setInterval(() => { // the problems of batond itself have no event
+    if (document.hidden || known.lost || !known.me || get_route().view !== "all") return;
+    get_json("groups").then(({ problems }) => (known.problems = problems), () => {});
+}, 30000);
 setInterval(() => { if (!document.hidden && !known.lost && is_remote(known.group) && known.group.move) reload_group(); }, 1000);
 start_session();

@@ -79,13 +79,15 @@ function load_uplot() {
     });
 }
 
-// Draws all charts that are currently in the document.
+// Draws all charts in the document that are not folded away.
 export async function draw_charts() {
     const boxes = [...document.querySelectorAll("[data-chart]")];
     if (!boxes.length) return charts.clear();
+    const unfolded = boxes.filter(box => !box.closest("details:not([open])"));
+    if (!unfolded.length) return;
     const uPlot = await load_uplot();
     for (const box of charts.keys()) if (!box.isConnected) charts.delete(box);
-    for (const box of boxes) {
+    for (const box of unfolded) {
         if (!box.isConnected || !box.clientWidth) continue;
         if (!charts.has(box)) charts.set(box, create_chart(box, uPlot));
         const plot = charts.get(box);

@@ -91,6 +91,9 @@ const is_same_day = (a, b) => a.toDateString() === b.toDateString();
 const clock = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
 const day = new Intl.DateTimeFormat(undefined, { weekday: "short", day: "numeric", month: "short" });
 
+// Formats a day: "Thu 14 Dec".
+export const format_day = ms => day.format(ms);
+
 // Formats a time: "22:14" if today, otherwise "Thu 14 Dec, 22:14".
 export function format_time(ms) {
     const date = new Date(ms);

@@ -1,16 +1,16 @@
-// The page of one group: its headline, the reason for an outage, its resources, then the details.
+// The page of one group: its headline, problems, servers, availability and incidents. The details are folded.
 
 import { create_chart_box } from "./chart.js";
 import { create_owner_icon, capitalize, el, create_icon, format_time, format_duration, format_elapsed } from "./dom.js";
 import { render_state_machine } from "./machine.js";
 import { render_history_rows } from "./history.js";
-import { get_blocked_advice, get_headline, strip_command_verb, format_node_state, sign, format_step } from "./words.js";
+import { render_recent_incidents } from "./incidents.js";
+import { render_problems } from "./problems.js";
+import { describe_resume, get_headline, format_node_state, sign, format_step } from "./words.js";
 
 const render_button = (what, label, more) => el("button", { type: "button", "data-do": what, ...more }, label);
 const render_section = (title, key, ...children) =>
     el("section", { "data-key": key, "aria-labelledby": key + "-title" }, el("h2", { id: key + "-title" }, title), children);
-const render_collapsible_section = (title, key, ...children) =>
-    el("section", { "data-key": key }, el("details.collapsible", null, el("summary", null, el("h2", null, title)), children));
 
 // Returns true if a move to the node would be accepted, at least with force.
 export const can_take_over = node => !node.maintenance && node.answers && node.alive !== false;
@@ -44,16 +44,17 @@ export function list_commands(group) {
 }
 
 function render_command_bar(group, me, lost) {
-    if (me.role !== "operator")
-        return el("p.soft", { "data-key": "commands" }, `You are ${me.name}, an observer: you see everything and can change nothing.`);
-    const all = Object.entries(list_commands(group)).filter(([, command]) => command);
-    const no = new Map(); // reason → commands that are unavailable for that reason
-    for (const [, { no: reason, noun }] of all) if (reason) no.set(reason, [...(no.get(reason) ?? []), noun]);
+    if (me.role !== "operator") return el("p.detail", { "data-key": "commands" }, "As an observer, you can change nothing.");
+    const available = Object.entries(list_commands(group)).filter(([, command]) => command && !command.no);
     return el("div.buttons", { "data-key": "commands" },
-        all.filter(([, command]) => !command.no).map(([what, command]) =>
-            render_button(what, command.label, { "data-key": what, disabled: Boolean(lost) })),
-        no.size > 0 && el("p.soft", { "data-key": "no" },
-            [...no].map(([reason, nouns]) => `No ${nouns.join(", ").replace(/, (?=\w+$)/, " or ")} now: ${reason}.`).join(" ")));
+        available.map(([what, command]) => render_button(what, command.label, { "data-key": what, disabled: Boolean(lost) })));
+}
+
+function describe_unavailable_commands(group) {
+    const nouns_by_reason = new Map();
+    for (const { no, noun } of Object.values(list_commands(group)).filter(command => command?.no))
+        nouns_by_reason.set(no, [...(nouns_by_reason.get(no) ?? []), noun]);
+    return [...nouns_by_reason].map(([reason, nouns]) => `No ${nouns.join(", ").replace(/, (?=\w+$)/, " or ")} now: ${reason}.`).join(" ");
 }
 
 // Removes the command-line advice from a message, because the page has buttons instead.
@@ -66,14 +67,18 @@ function render_planned_drill(group, me) {
         me.role === "operator" && el("div.buttons", null, render_button("cancel", "Cancel the drill…")));
 }
 
-function render_maintenance_note(group, node, me, lost) {
-    const until = node.maintenance_until, more = { "data-node": node.name, disabled: Boolean(lost) };
-    return el("div.note.warn", { "data-key": "maintenance " + node.name },
-        el("p", null, el("b", null, `${node.name} is in maintenance since ${format_time(Date.parse(node.maintenance_since))}`,
-            until ? `, until ${format_time(Date.parse(until))}. ` : ". "), capitalize(node.maintenance)),
-        node.maintenance_forgotten && el("p", null, `Was it forgotten? It has lasted ${format_duration(node.maintenance_for_ms)} and has no end.`),
-        can_change_maintenance(group, me) && el("div.buttons", null,
-            render_button("maintenance-end", "End maintenance…", more), render_button("maintenance-until", until ? "Change its end…" : "Set an end…", more)));
+function describe_maintenance({ maintenance, maintenance_since, maintenance_until }) {
+    const until = maintenance_until ? `, until ${format_time(Date.parse(maintenance_until))}` : "";
+    return `Since ${format_time(Date.parse(maintenance_since))}${until}: ${maintenance}`;
+}
+
+function render_maintenance_buttons(group, node, me, lost) {
+    const more = { class: "quiet", "data-node": node.name, disabled: Boolean(lost) };
+    if (can_begin_maintenance(group, node, me))
+        return render_button("maintenance", "Maintenance…", { ...more, "aria-label": `Maintenance of ${node.name}…` });
+    if (!node.maintenance || !can_change_maintenance(group, me)) return null;
+    return [render_button("maintenance-end", "End maintenance…", more),
+        render_button("maintenance-until", node.maintenance_until ? "Change its end…" : "Set an end…", more)];
 }
 
 const can_change_maintenance = (group, me) => me.role === "operator" && !group.shadow;
@@ -82,21 +87,14 @@ const can_change_maintenance = (group, me) => me.role === "operator" && !group.s
 const can_begin_maintenance = (group, node, me) => can_change_maintenance(group, me) && !node.maintenance && !group.move
     && (!node.owns_group || (!list_commands(group).failover.no && group.nodes.some(other => other !== node && other.healthy === "yes")));
 
-const render_pause_note = why =>
-    el("div.note.warn", { "data-key": "paused" }, el("p", null, el("b", null, "Paused"), why.startsWith("by ") ? " " : ": ", why));
-
-// Renders why the service is down or the group is blocked, and what to do.
-function render_outage_note(group, me, summary) {
-    const { todo, risk } = group.blocked ? get_blocked_advice(group) : { todo: summary.advice };
-    const node = group.nodes.find(one => one.name === group.blocked?.node);
-    return el("div.note." + summary.level, { "data-key": "outage" },
-        el("p.reason", null, summary.need, ["failover", "start"].includes(group.move?.kind) && el("span.detail", null, capitalize(group.move.why))),
-        todo && el("p", null, el("b", null, "What to do: "), todo,
-            group.blocked && el("span.detail", null, `Waiting since ${format_time(Date.parse(group.blocked.since))}.`)),
-        me.role === "operator" && risk && el("div.buttons", null,
-            node && node.status !== "running"
-                && render_button("confirm-stopped", `${node.name} is off…`, { "data-node": node.name, class: "main" }),
-            render_button("resume", group.blocked.name === "unconfirmed" ? "Check again…" : "Resume…")));
+// Renders the answers that an operator can give to a blocked group.
+function render_answers(group, me, lost) {
+    if (me.role !== "operator" || !group.blocked || !describe_resume(group)) return null;
+    const node = group.nodes.find(one => one.name === group.blocked.node), disabled = Boolean(lost);
+    return el("div.buttons", { "data-key": "answers" },
+        node && node.status !== "running"
+            && render_button("confirm-stopped", `${node.name} is off…`, { "data-node": node.name, class: "main", disabled }),
+        render_button("resume", group.blocked.name === "unconfirmed" ? "Check again…" : "Resume…", { disabled }));
 }
 
 const step_sign = { done: "ok", failed: "fail", running: "move", recording: "move", resting: "move", skipped: "idle" };
@@ -132,7 +130,32 @@ function render_probe(group, node, one) {
         el("span.name", null, one.name, el("span.unseen", null, `: ${state}`)),
         create_chart_box(group.name, node.name, one.name),
         el("span.number", null, old || !one.latency_us ? "" : format_elapsed(one.latency_us / 1000)),
-        el("span.detail", null, `Tests that ${one.tests}. `, state !== "ok" && !old && capitalize(one.detail)));
+        el("span.detail", null, `Tests that ${one.tests}. `, !is_passing(one) && one.detail));
+}
+
+const is_passing = probe => probe.status === "ok" && !probe.warning;
+
+function summarize_probes(node, probes) {
+    if (is_dead(node)) return "No answer";
+    const passing = probes.filter(is_passing).length, others = probes.length - passing;
+    if (passing === 0) return others === 1 ? "1 probe has no result" : `${others} probes have no result`;
+    const text = passing === 1 ? "1 probe passes" : `${passing} probes pass`;
+    return others > 0 ? `${text}, ${others} without a result` : text;
+}
+
+// Shows the probes that fail or warn, and folds the others into one line. All probes of a dead server say the same.
+function render_probes(group, node) {
+    const probes = node.probes.filter(one => !one.resting);
+    const failing = is_dead(node) ? [] : probes.filter(one => one.status === "fail" || one.warning);
+    const folded = probes.filter(one => !failing.includes(one));
+    const render_list = list => el("ul", { "data-key": "list" }, list.map(one => render_probe(group, node, one)));
+    return [
+        failing.length > 0 && render_list(failing),
+        folded.length > 0 && el("details", { "data-key": "folded" },
+            el("summary", null, summarize_probes(node, folded)),
+            render_list(folded),
+            el("p.detail", null, "Lines: how long each probe took in the last 10 minutes. Bars: failures.")),
+    ];
 }
 
 const resource_sign = { running: "ok", stopped: "idle", pending: "idle", starting: "move", stopping: "move", failed: "fail" };
@@ -159,86 +182,85 @@ const render_current_wait = ({ waiting: wait }) => wait && Date.now() - wait.beg
     el("p", null, el("b", null, `Waiting for “${wait.what}” on ${wait.node}, for ${format_duration(Date.now() - wait.began)}. `),
         wait.due && wait.due > Date.now() && `Timeout in ${format_duration(wait.due - Date.now())}.`, wait.detail && el("span.detail", null, wait.detail)));
 
-function render_node_card(group, node, me, lost) {
-    const health_label = { no: "Unhealthy", unsure: "Health unknown" }[node.healthy];
+function render_node(group, node, me, lost) {
+    const look = sign[node.state] ?? "unknown";
     return el("article.node", { "data-key": node.name },
-        el("header", null, node.owns_group && create_owner_icon(), el("h3", null, node.name, el("span.address", null, " ", node.address)),
-            el("span.state." + (sign[node.state] ?? "unknown"), null, create_icon(sign[node.state] ?? "unknown"), format_node_state(node))),
-        el("p.soft", null, `for ${format_duration(Date.now() - node.began)}`, (node.healthy === "yes" || node.maintenance) && node.state_why && `: ${node.state_why}`),
-        node.healthy !== "yes" && !node.maintenance && el("p.bad", null, `${health_label}: ${node.health_why}`),
-        node.owns_group && node.status !== "running" && !group.move && el("p.bad", null,
-            `${node.status === "stopped" ? "Does not serve" : "Not known to serve"}: ${node.status_why || node.state_why}`),
-        !node.owns_group && node.status === "running" && !group.move && el("p.bad", null, "Unexpected instance: the service runs here, but this is not the active node"),
-        node.alive === false && el("p.bad", null, "batond on this server is not reporting"),
-        node.start_failure && el("p.bad", null,
-            `“${node.start_failure.step}” failed, ${format_time(Date.parse(node.start_failure.time))}: ${node.start_failure.error}`),
-        node.stop_error && el("p.bad", null, `The last stop failed: ${node.stop_error}`),
-        node.listener && el("p.bad", null, `Unexpected listener: ${node.listener}`),
-        el("ul.probes", null, node.probes.filter(one => !one.resting).map(one => render_probe(group, node, one))),
-        can_begin_maintenance(group, node, me) && el("div.buttons", null, render_button("maintenance", "Maintenance…",
-            { "data-node": node.name, "aria-label": `Maintenance of ${node.name}…`, disabled: Boolean(lost) })));
+        el("h3", null, node.owns_group && create_owner_icon(), node.name, el("span.address", null, " ", node.address)),
+        el("p", null, el("span.state." + look, null, create_icon(look), format_node_state(node)),
+            el("span.number.soft", null, ` for ${format_duration(Math.max(1000, Date.now() - node.began))}`)),
+        el("div.probes", null, node.maintenance && el("p", null, describe_maintenance(node)), render_probes(group, node)),
+        el("div.actions", null, render_maintenance_buttons(group, node, me, lost)));
 }
 
 function render_transition_reasons(group) {
-    return render_collapsible_section("Why does it not move?", "why", el("ul.why", null, group.why.map(why => {
+    return render_section("Why does it not move?", "why", el("ul.why", null, group.why.map(why => {
         const wants = why.wants === "yes" && !why.illegal;
         return el("li", null, create_icon(wants ? "move" : "idle"), el("span", null,
             el("b", null, `${why.node} ${why.to === "FailingBack" ? "takes it back" : "takes over"}: ${wants ? "yes" : "no"}. `),
             why.reason, ".", why.illegal && !group.blocked && ` Not allowed now: ${strip_command_advice(why.illegal)}.`,
             why.again_in_ms != null && el("span.soft", null, ` Checked again in ${format_duration(why.again_in_ms)}.`)));
-    })));
+    })), el("p.detail", null, describe_unavailable_commands(group)));
 }
 
-function render_readiness(group) {
-    const dead = group.nodes.filter(is_dead).map(node => node.name);
-    const checks = group.readiness?.checks.filter(check => check.since).map(check =>
-        dead.includes(check.node) && check.outcome === "ok" ? { ...check, outcome: "unknown", detail: "The server does not answer." } : check) ?? [];
-    const has_standby = group.nodes.some(node => node.state === "Standby" && node.healthy === "yes");
-    if (!checks.length) return null;
-    const bad = checks.filter(check => check.outcome !== "ok");
-    const line = check => el("li", null, create_icon(check.outcome), el("details", null,
-        el("summary", null, capitalize(check.title), check.node && ` (${check.node})`),
-        el("p.detail", null, check.detail), check.outcome !== "ok" && check.advice && el("p.detail", null, check.advice)));
-    return render_section("Ready for a failover?", "ready",
-        !group.has_fence && el("p.soft", null, "No fence: a dead server will need a person to confirm that it is off."),
-        el("p", null, !has_standby ? "No: no other server is healthy." : bad.length ? `${bad.length} of ${checks.length} checks fail, or can't be run.`
-            : checks.length < group.readiness.checks.length ? `Not known yet: ${checks.length} of ${group.readiness.checks.length} checks passed so far.`
-            : `Yes: all ${checks.length} checks passed.`),
-        bad.length > 0 && el("ul.why", null, bad.filter(check => !dead.includes(check.node)).map(line)),
-        bad.length < checks.length && el("details", null, el("summary.soft", null, `${checks.length - bad.length} passed`),
-            el("ul.why", null, checks.filter(check => check.outcome === "ok").map(line))));
+function render_check({ outcome, title, node, detail, advice }) {
+    return el("li", null, create_icon(outcome), el("details", null,
+        el("summary", null, capitalize(title), node && ` (${node})`, el("span.unseen", null, `: ${outcome}`)),
+        el("p.detail", null, detail), outcome !== "ok" && advice && el("p.detail", null, advice)));
+}
+
+// Lists the last result of each check. Only the headline says whether a server is ready.
+function render_checks(group) {
+    const checks = group.readiness?.checks ?? [];
+    const passed = checks.filter(check => check.outcome === "ok");
+    return checks.length > 0 && render_section("Last preflight checks", "checks",
+        el("ul.why", null, checks.filter(check => check.outcome !== "ok").map(render_check)),
+        passed.length > 0 && el("details", null, el("summary.soft", null, `${passed.length} passed`), el("ul.why", null, passed.map(render_check))));
 }
 
 const render_recent_events = (group, rows) => rows && render_section("Recent events", "lately", render_history_rows(rows.slice(0, 8)),
-    el("p", null, el("a", { href: `#/history?group=${encodeURIComponent(group.name)}` }, "Search and export the history")));
+    el("p", null, el("a", { href: `#/history?group=${encodeURIComponent(group.name)}` }, "Search all events")));
 
-export function render_group_page({ group, me, lost, move, machine, rows, alone }) {
-    const summary = get_headline(group), owner = group.nodes.find(node => node.owns_group);
+// The resources are a detail while the service works. In an outage they show how far it has started.
+const is_critical = group => group.problems.some(problem => problem.severity === "critical");
+
+function render_details({ group, move, machine, rows }) {
     const taken = rows?.find(row => row.kind === "transition" && Date.now() - row.wall_ms < 20000);
-    const head = [
-        !alone && el("p.back", { "data-key": "back" }, el("a", { href: "#/" }, "All services")),
-        el("section.verdict." + summary.level, { "data-key": "verdict" }, create_icon(summary.level), el("div", null,
-            el("h1", null, group.name, group.addresses?.length > 0 && el("span.address", null, " ", group.addresses.map(one => one.split("/")[0]).join(", "))),
-            el("p.line", { "aria-live": "polite" }, summary.line),
-            el("p.soft", null, owner?.state === "Active" && group.serves === "yes" && summary.level !== "move" ? `since ${format_time(owner.began)}, for ${format_duration(Date.now() - owner.began)}. ` : "", (!summary.outage || group.unknown_why) && el("b", null, summary.need)))),
-    ];
-    if (group.unknown_why) return head;
-    return [
-        ...head,
-        summary.outage && render_outage_note(group, me, summary),
-        group.paused && !group.blocked && render_pause_note(strip_command_verb(group.paused_why)),
-        render_current_wait(group), render_resources(group), render_planned_drill(group, me),
-        ...group.nodes.filter(node => node.maintenance).map(node => render_maintenance_note(group, node, me, lost)),
-        render_command_bar(group, me, lost),
+    const advice = group.problems.filter(problem => problem.severity === "advice");
+    return el("details.more", { "data-key": "details" }, el("summary", null, "Details", advice.length > 0 && " and advice"),
+        render_problems(advice, "advice"),
+        !is_critical(group) && render_resources(group),
         el("div.columns", { "data-key": "columns" },
-            el("div", { "data-key": "left" },
-                !move?.ended && render_move(move),
-                render_section("Servers", "servers", el("div.nodes", null, group.nodes.map(node => render_node_card(group, node, me, lost))),
-                    el("p.detail", null, "Lines: how long each probe took in the last 10 minutes. Bars: failed probes.")),
-                render_recent_events(group, rows)),
-            el("div", { "data-key": "right" },
-                render_readiness(group),
-                move?.ended && render_move(move),
-                render_transition_reasons(group), machine && render_collapsible_section("State diagram", "machine", render_state_machine(machine, group, taken)))),
+            el("div", null, render_transition_reasons(group), move?.ended && render_move(move), render_recent_events(group, rows)),
+            el("div", null, render_checks(group), machine && render_section("State diagram", "machine", render_state_machine(machine, group, taken)))));
+}
+
+// Renders the headline, without the sentences that follow it as `problems`.
+function render_headline(group, problems, commands) {
+    const { level, line, text } = get_headline(group);
+    const rest = problems.reduce((left, { cause }) => left.replace(cause, ""), text).trim();
+    const addresses = (group.addresses ?? []).map(one => one.split("/")[0]).join(", ");
+    return el("section.verdict." + level, { "data-key": "verdict" }, create_icon(level),
+        el("div.sentence", null,
+            el("h1", null, group.name, el("span.address", null, " ", addresses)),
+            el("p.line", { "aria-live": "polite" }, el("b", null, line, "."), " ", rest)),
+        commands);
+}
+
+// Returns the blocks of the page. `known` is the state of app.js, with the group's running or last `move`.
+export function render_group_page(known) {
+    const { group, me, lost, move } = known;
+    const problems = group.problems.filter(({ code, severity }) => severity !== "advice" && code !== "moving"); // a move shows its steps
+    const notes = [render_problems(problems, "problems"), render_answers(group, me, lost), render_problems(known.problems, "daemon")];
+    if (group.unknown_why || group.nodes.length === 0) return [render_headline(group, problems), notes];
+    return [
+        render_headline(group, problems, render_command_bar(group, me, lost)),
+        notes,
+        render_current_wait(group),
+        render_planned_drill(group, me),
+        !move?.ended && render_move(move),
+        is_critical(group) && render_resources(group),
+        el("section.servers", { "data-key": "servers" }, el("h2.unseen", null, "Servers"), group.nodes.map(node => render_node(group, node, me, lost))),
+        render_recent_incidents(group.name),
+        render_details(known),
     ];
 }

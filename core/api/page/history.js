@@ -1,4 +1,4 @@
-// The history page: search, filters, paging and export.
+// The page of the journal's events: search, filters, paging and export.
 
 import { get_json } from "./api.js";
 import { create_owner_icon, el, create_icon } from "./dom.js";
@@ -47,7 +47,7 @@ export const invalidate_history = () => (shown.key = null);
 export function render_history_rows(rows) {
     return el("ol.events", null, rows.map(row => {
         const [what, sentence, sign] = describe_history_row(row), date = new Date(row.wall_ms);
-        return el("li", { "data-key": row.kind + row.id }, el("time", { datetime: row.time, title: date.toLocaleString() }, clock.format(date)),
+        return el("li", { "data-key": row.kind + (row.id ?? row.wall_ms) }, el("time", { datetime: row.time, title: date.toLocaleString() }, clock.format(date)),
             sign === "baton" ? create_owner_icon() : create_icon(sign ?? "unknown"), el("span", null, el("b", null, what), " ", sentence));
     }));
 }
@@ -64,7 +64,7 @@ export function render_history_page(filter, groups) {
     }
     const list = names => [["", "All"], ...[...names].map(name => [name, name])];
     return [
-        el("h1", { "data-key": "title" }, "History"),
+        el("h1", { "data-key": "title" }, "Events"),
         el("form.filters", { "data-key": "form", role: "search" },
             el("label.wide", null, el("span", null, "Search"),
                 el("input", { type: "search", name: "search", value: filter.search ?? "", "data-on": "history", autocomplete: "off" })),

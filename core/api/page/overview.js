@@ -1,42 +1,33 @@
 // The overview page: lists all groups, the most urgent first.
 
-import { create_owner_icon, el, create_icon, format_time } from "./dom.js";
-import { format_node_state, rank, sign, get_headline } from "./words.js";
+import { el, create_icon } from "./dom.js";
+import { render_problems } from "./problems.js";
+import { rank, get_headline } from "./words.js";
 
 const by_name = new Intl.Collator(undefined, { numeric: true }).compare; // sorts mail-2 before mail-10
 
 let filter = "";
 export const set_filter = text => (filter = text.toLowerCase());
 
-const format_overview_title = (counts, total, seen) =>
-    counts.act ? [`${counts.act === 1 ? "One service needs" : `${counts.act} services need`} attention`, "act"]
-    : counts.move ? [`Baton is busy with ${counts.move === 1 ? "a service" : `${counts.move} services`}`, "move"]
-    : counts.warn ? [seen ? "All services run" : "Baton can't see whether all services run", "warn"]
-    : [total === 1 ? "The service runs" : `All ${total} services run`, "ok"];
-
-function render_node_chip(node, owner) {
-    return el("li", null, node.name === owner ? create_owner_icon() : null, el("span", null, node.name),
-        create_icon(sign[node.state] ?? "unknown"), el("span.soft", null, format_node_state(node)));
+// Describes `count` groups of one level.
+function describe_level(level, count) {
+    const [one, many] = {
+        act: ["needs attention", "need attention"],
+        move: ["is being moved or repaired", "are being moved or repaired"],
+        warn: ["has a warning", "have warnings"],
+        ok: ["is healthy", "are healthy"],
+    }[level];
+    return count === 1 ? `1 service ${one}` : `${count} services ${many}`;
 }
 
 function render_group_row({ group, summary }) {
-    const owner = group.nodes.find(node => node.name === group.active_node);
     return el("li.row." + summary.level, { "data-key": group.name },
         el("a", { href: "#/group/" + encodeURIComponent(group.name) },
             create_icon(summary.level),
             el("span.name", null, group.name),
-            el("span.line", null, summary.line, owner?.state === "Active" && group.serves === "yes" && summary.level !== "move"
-                && el("span.soft", null, ` since ${format_time(owner.began)}`)),
-            el("span.need", null, summary.need)),
-        el("ul.nodes", null, group.nodes.map(node => render_node_chip(node, group.active_node))));
+            el("span.line", null, summary.line),
+            summary.level !== "ok" && el("span.need", null, summary.text)));
 }
-
-// Returns a banner for each problem of a pool of controllers.
-export const render_pool_problems = pool => pool && pool.problems.map(({ code, subject, level, text, advice }) => {
-    const look = level === "critical" ? "act" : "warn";
-    return el("section.verdict." + look, { "data-key": `${code} ${subject}` }, create_icon(look),
-        el("div", null, el("p", null, el("b", null, text)), el("p.soft", null, advice)));
-});
 
 function describe_member({ name, state, groups }) {
     if (state !== "running") return `${name} is ${state}`;
@@ -45,25 +36,30 @@ function describe_member({ name, state, groups }) {
 
 // Returns a line that says which controller of a pool runs which groups.
 export const render_pool_members = pool =>
-    pool && el("p.soft", { "data-key": "controllers" }, `Controllers: ${pool.members.map(describe_member).join("; ")}.`);
+    pool && el("p.detail", { "data-key": "controllers" }, `Controllers: ${pool.members.map(describe_member).join("; ")}.`);
 
-export function render_overview(groups) {
+// Renders how many groups have each level. `all` is sorted by urgency.
+function render_summary(all) {
+    const levels = all.map(({ summary }) => summary.level), worst = levels[0] ?? "idle";
+    const [first, ...rest] = [...new Set(levels)].map(level => describe_level(level, levels.filter(one => one === level).length));
+    return el("section.verdict." + worst, { "data-key": "verdict" }, create_icon(worst),
+        el("div.sentence", null,
+            el("h1", null, worst === "ok" && "All ", first ?? "No service is configured"),
+            el("p.soft", null, rest.map(text => text + ". "))),
+        all.length > 5 && el("label.filter", null, el("span.unseen", null, "Filter"),
+            el("input", { type: "search", value: filter, "data-on": "filter", placeholder: "Filter by name, server or state", autocomplete: "off" })));
+}
+
+// Returns the blocks of the page. `groups` maps names to states; `problems` are those of batond and its pool.
+export function render_overview({ groups, problems }) {
     const all = [...groups.values()].map(group => ({ group, summary: get_headline(group) }));
-    const counts = { act: 0, move: 0, warn: 0, ok: 0 };
-    for (const { summary } of all) counts[summary.level]++;
     all.sort((a, b) => rank[a.summary.level] - rank[b.summary.level] || by_name(a.group.name, b.group.name));
     const shown = all.filter(({ group, summary }) =>
-        [group.name, summary.line, summary.need, ...group.nodes.map(node => node.name)].join(" ").toLowerCase().includes(filter));
-    const [title, level] = format_overview_title(counts, all.length, all.every(({ group }) => group.serves === "yes"));
-    const parts = [[level === "act" && counts.move, "is being moved or repaired", "are being moved or repaired"],
-        [counts.warn, "has a warning", "have warnings"], [counts.ok, "is healthy", "are healthy"]]
-        .filter(([count]) => count).map(([count, one, many]) => `${count} ${count === 1 ? one : many}`);
+        [group.name, summary.line, summary.text, ...group.nodes.map(node => node.name)].join(" ").toLowerCase().includes(filter));
     return [
-        el("section.verdict." + level, { "data-key": "verdict" }, create_icon(level), el("div", null,
-            el("h1", null, title), el("p.soft", null, { ok: "Nothing to do. ", move: "Wait. " }[level], level !== "ok" && parts.length > 0 && parts.join(", ") + "."))),
-        all.length > 5 && el("label.filter", { "data-key": "filter" }, el("span", null, "Filter"),
-            el("input", { type: "search", "data-on": "filter", placeholder: "name, server or state", autocomplete: "off" })),
+        render_summary(all),
+        render_problems(problems, "daemon"),
         el("ul.rows", { "data-key": "rows" }, shown.map(render_group_row)),
-        !shown.length && el("p.soft", { "data-key": "none" }, "No service matches."),
+        filter && !shown.length && el("p.soft", { "data-key": "none" }, "No service matches."),
     ];
 }

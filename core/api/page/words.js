@@ -2,27 +2,17 @@
 
 import { capitalize } from "./dom.js";
 
-// Converts a group from GET /v1/groups/G to the shape of a `state` event.
-export function to_group_state(group) {
-    return {
-        ...group,
-        moving: group.move,
-    };
-}
-
-// Returns the parts of the headline that `baton status` prints. `outage`: the service may be down, or the state is critical.
-export function get_headline({ headline: { level, busy, state, text, advice }, serves }) {
+// Returns the parts of the headline that `baton status` prints.
+export function get_headline({ headline: { level, busy, state, text } }) {
     return {
         level: busy ? "move" : { ok: "ok", warning: "warn", critical: "act", unknown: "warn" }[level],
         line: capitalize(state.replace(/^is /, "")),
-        need: text + (level === "ok" || (busy && level === "warning") ? " Nothing to do." : ""),
-        outage: level === "critical" || (level !== "ok" && !busy && serves !== "yes"),
-        advice: advice.replace(/: baton status \S+ --why$/, ", open “Why does it not move?” below."),
+        text,
     };
 }
 
 // Removes the verb from "pause by anna: new disks", for use beside the label Pause.
-export const strip_command_verb = text => text.replace(/^(pause|resume) (?=by )/, "");
+const strip_command_verb = text => text.replace(/^(pause|resume) (?=by )/, "");
 
 export const rank = { act: 0, move: 1, warn: 2, ok: 3 };
 
@@ -42,28 +32,15 @@ export function format_step({ what = "", action = "", node }) {
     return what === "grant" ? `${verb} ${node}` : `${verb}${subject && " " + subject} on ${node}`;
 }
 
-// Returns the advice for a blocked group. `risk` is the risk of resuming; it is absent if resuming does not help.
-export function get_blocked_advice(group) {
-    const node = group.blocked.node ?? "the server";
-    if (group.blocked.name === "unconfirmed" && group.nodes.some(one => one.name === node && one.listener && one.status !== "unknown"))
-        return { todo: `Stop the process that listens on ${node}. If it is another service, set shared-port="true".` };
+// Returns what resuming a blocked group does, or undefined if resuming does not help.
+export function describe_resume({ blocked, nodes }) {
+    const node = nodes.find(one => one.name === blocked.node);
+    if (node?.listener && node.status !== "unknown") return undefined;
     return {
-        unconfirmed: {
-            todo: `Is ${node} off? Check at its power switch or hypervisor, not by a ping. Then confirm it.`,
-            risk: `Baton checks ${node} again. If the service is not confirmed stopped there, the group is blocked again.`,
-        },
-        ask: { todo: `A failover waits for your approval. Shall ${node} take over?` },
-        "split-brain": { todo: "Stop the service by hand on all servers but one. Baton then adopts that one." },
-        epoch: {
-            todo: "Another batond has moved this service. Stop the wrong one, then resume on the right one.",
-            risk: "This batond assumes that it is the right one. If another one still runs, they move the service against each other.",
-        },
-        journal: { todo: "Make room on the disk of the state directory. Baton then continues automatically." },
-        frozen: {
-            todo: "This is a bug in Baton. Keep the history (Export, below) and report it, then check which server serves, and resume.",
-            risk: "Baton trusts what it sees now. First check that exactly one server serves.",
-        },
-    }[group.blocked.name] ?? { todo: "Read why the group is blocked, then resume." };
+        unconfirmed: `Baton checks ${blocked.node ?? "the server"} again. If the service is not confirmed stopped there, the group is blocked again.`,
+        epoch: "This batond assumes that it is the right one. If another one still runs, they move the service against each other.",
+        frozen: "Baton trusts what it sees now. First check that exactly one server serves.",
+    }[blocked.name];
 }
 
 // The filters of the history page, each with the journal kinds that it selects.
@@ -93,7 +70,7 @@ export function describe_history_row(row) {
     default: {
         const text = strip_command_verb(row.text ?? "");
         return [row.kind, row.node && !text.startsWith(row.node) ? `${row.node}: ${text}` : text,
-            { blocked: "act", pause: "paused", resume: "ok" }[row.kind] ?? "idle"];
+            { blocked: "act", pause: "paused", resume: "ok", down: "fail", up: "ok" }[row.kind] ?? "idle"];
     }
     }
 }

@@ -1,11 +1,14 @@
 // Operates the web page of a running batond in a real browser, as a user would, and checks the results.
 //
 //   BATON_SOCKET=… BATOND=PID node drive.mjs ADDRESS DIRECTORY_OF_THE_NODES BATON CHROMIUM
+//
+// With SCREENSHOTS=DIRECTORY, it also saves pictures of the main screens.
 import { deepStrictEqual } from "node:assert";
 import { execFile, execFileSync } from "node:child_process";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
+import { addProbes, makeFiftyGroups, makeMonth } from "./samples.mjs";
 
 const [address, nodes, baton, chromium] = process.argv.slice(2);
 const npm = fileURLToPath(new URL("../../../build/npm/", import.meta.url));
@@ -16,6 +19,9 @@ const status = () => JSON.parse(command("status", "--json")).groups[0];
 const gate = nodes + "/gate"; // while this file exists, service starts block
 const shut = () => writeFileSync(gate, "");
 const open = () => rmSync(gate, { force: true });
+
+const LAPTOP = { width: 1366, height: 650 }; // what a browser leaves of 1366 x 768
+const PHONE = { width: 360, height: 740 };
 
 let passed = 0, failed = 0;
 const complaints = []; // browser console errors
@@ -39,7 +45,7 @@ const browser = await playwright.chromium.launch({
 });
 
 async function visit(token, options = {}, path = "") {
-    const context = await browser.newContext({ ignoreHTTPSErrors: true, viewport: { width: 1280, height: 900 }, ...options });
+    const context = await browser.newContext({ ignoreHTTPSErrors: true, viewport: LAPTOP, ...options });
     const page = await context.newPage();
     page.setDefaultTimeout(40000);
     page.on("request", request => origins.add(new URL(request.url()).origin));
@@ -56,6 +62,11 @@ async function visit(token, options = {}, path = "") {
 const text = (page, selector) => page.locator(selector).first().textContent();
 const shows = (page, selector, words) => page.locator(selector, { hasText: words }).first().waitFor();
 const fits = page => page.evaluate(() => document.documentElement.scrollWidth <= innerWidth);
+const fitsOneScreen = page => page.evaluate(() => document.documentElement.scrollHeight <= innerHeight);
+
+async function saveScreenshot(page, name) {
+    if (process.env.SCREENSHOTS) await page.screenshot({ path: `${process.env.SCREENSHOTS}/${name}.png`, fullPage: true });
+}
 
 // Fails unless the page begins with the blocks that have these keys, from top to bottom.
 async function checkOrder(page, ...keys) {
@@ -100,23 +111,38 @@ await runTest("a valid token logs in, and the page shows the active node and a h
     await page.fill("[name=token]", operator);
     await page.keyboard.press("Enter");
     await shows(page, ".verdict", "Runs on server01");
-    await shows(page, ".verdict", "Nothing to do");
+    await shows(page, ".verdict.ok", "server02 is ready");
+});
+await runTest("a healthy group shows its sentence, servers, availability and incidents on one screen", async () => {
+    await page.locator(".days").waitFor();
+    await checkOrder(page, "verdict", "servers", "availability", "incidents", "details");
+    await saveScreenshot(page, "new");
+    return fitsOneScreen(page);
+});
+await runTest("the days before the first start of batond are unknown", async () => {
+    deepStrictEqual(await page.locator(".days li").count(), 30);
+    return /: unknown[^,]*$/.test(await text(page, ".days li"));
+});
+await runTest("passing probes are folded, and open by keyboard", async () => {
+    deepStrictEqual(await page.locator(".probe:visible").count(), 0);
+    for (const node of ["server01", "server02"]) {
+        await tab_to("1 probe passes");
+        await page.keyboard.press("Enter");
+        await page.locator(`[data-key=${node}] .probe`).waitFor();
+    }
 });
 await runTest("each probe has a non-empty chart", () => page.waitForFunction(() => {
     const canvas = [...document.querySelectorAll(".chart canvas")];
     return canvas.length === 2 && canvas.every(one => one.width > 20
         && one.getContext("2d").getImageData(0, 0, one.width, one.height).data.some(value => value));
 }));
-await runTest("the resources of a healthy group follow the headline", () => checkOrder(page, "verdict", "resources", "commands", "columns"));
 await runTest("the resources are in start order, with their state on each node", () =>
     showsResources(page, "volume test|running|stopped", "service test|running|stopped"));
 const guards = page.locator("[data-key=why] .why"), diagram = page.locator("svg.machine");
 await runTest("the guards and the state diagram are hidden at first", async () =>
     (await guards.count()) === 1 && (await diagram.count()) === 1 && !(await guards.isVisible()) && !(await diagram.isVisible()));
 await runTest("the guards and the state diagram are opened by keyboard", async () => {
-    await tab_to("Why does it not move?");
-    await page.keyboard.press("Enter");
-    await tab_to("State diagram");
+    await tab_to("Details");
     await page.keyboard.press("Space");
     await guards.waitFor();
     await diagram.waitFor();
@@ -133,6 +159,7 @@ await runTest("a move from the command line is shown live, step by step", async 
     await shows(page, ".steps .running", "Start service on server02");
     await shows(page, ".steps .done", "Stop service on server01");
     await shows(page, ".machine .move", "server02");
+    await saveScreenshot(page, "moving");
 });
 open();
 await moved;
@@ -143,7 +170,7 @@ await runTest("the end of the move is shown", async () => {
 await runTest("the resources are updated after the move", () =>
     showsResources(page, "volume test|stopped|running", "service test|stopped|running"));
 await runTest("the guards and the state diagram stay open, and the focus stays on its summary", async () =>
-    await guards.isVisible() && await diagram.isVisible() && page.evaluate(() => document.activeElement.textContent === "State diagram"));
+    await guards.isVisible() && await diagram.isVisible() && page.evaluate(() => document.activeElement.textContent.startsWith("Details")));
 await runTest("the page was not reloaded", () => page.evaluate(() => globalThis.same === true));
 
 // ---- by keyboard ------------------------------------------------------------------------------
@@ -183,7 +210,20 @@ await runTest("the history names the user, and shows HTML in a reason as text", 
 
 // ---- history ------------------------------------------------------------------------------------
 
-await page.goto(address + "#/history?group=files");
+await runTest("the failback appears as one row, which opens to its steps", async () => {
+    await page.locator(".incident.planned summary", { hasText: reason }).click();
+    await shows(page, ".incident .events", "server01");
+    return (await page.locator("main img").count()) === 0;
+});
+await runTest("the history lists the same incidents as the command line", async () => {
+    await page.click("nav >> text=History");
+    await shows(page, "h1", "History of files");
+    const causes = JSON.parse(command("history", "--incidents", "--json")).incidents.map(one => one.cause);
+    deepStrictEqual((await page.locator(".incident .cause").allTextContents()).sort(), causes.sort());
+    await saveScreenshot(page, "history");
+    await checkAccessibility(page);
+});
+await page.click("text=Search all events");
 await runTest("the history is searched", async () => {
     const rows = page.locator(".day li"); // matches only rows of the history page
     await rows.first().waitFor();
@@ -208,7 +248,7 @@ await runTest("the history page has no accessibility violation", () => checkAcce
 
 // ---- observers and phones ----------------------------------------------------------------------
 
-const phone = await visit(observer, { viewport: { width: 360, height: 740 }, hasTouch: true, isMobile: true, colorScheme: "dark" });
+const phone = await visit(observer, { viewport: PHONE, hasTouch: true, isMobile: true, colorScheme: "dark" });
 await runTest("an observer sees no action buttons, but an explanation", async () => {
     await shows(phone, "main", "an observer");
     return (await phone.locator("main button").count()) === 0;
@@ -217,7 +257,7 @@ await runTest("the page fits on a phone", () => fits(phone));
 await runTest("the page fits on a phone 320 px wide", async () => {
     await phone.setViewportSize({ width: 320, height: 568 });
     const small = await fits(phone);
-    await phone.setViewportSize({ width: 360, height: 740 });
+    await phone.setViewportSize(PHONE);
     return small;
 });
 await runTest("no link in the header wraps", () => phone.evaluate(() =>
@@ -239,23 +279,24 @@ await runTest("the history fits, too", async () => {
 await page.goto(address + "#/");
 command("pause", "files", "--reason", "disk swap");
 await runTest("a pause is seen, with its reason", async () => {
-    await shows(page, ".verdict", "Baton is paused and moves nothing");
-    await shows(page, ".note", "disk swap");
+    await shows(page, ".problem", "Baton is paused and moves nothing");
+    await shows(page, ".problem", "disk swap");
+    await saveScreenshot(page, "paused");
 });
 await runTest("the light page has no accessibility violation", () => checkAccessibility(page));
 await runTest("a click resumes the group", async () => {
     await page.click("[data-do=resume]");
     await page.fill("[name=reason]", "disk is in");
     await page.click("dialog button.main");
-    await shows(page, ".verdict", "Nothing to do");
+    await shows(page, ".verdict.ok", "server02 is ready");
     return status().paused === false;
 });
 const end_of_server02 = () => status().nodes[1].maintenance_until;
-await runTest("a maintenance is begun on the page, and has a note of its own", async () => {
+await runTest("a maintenance is begun on the page, and is shown with its reason", async () => {
     await page.click("[data-do=maintenance][data-node=server02]");
     await page.fill("[name=reason]", "new disks");
     await page.click("dialog button.main");
-    await shows(page, ".note", /server02 is in maintenance since .*anna.*new disks/);
+    await shows(page, ".node[data-key=server02]", /Since .*anna.*new disks/);
     await shows(page, ".node .state", "In maintenance");
     return end_of_server02() === null;
 });
@@ -267,7 +308,8 @@ await runTest("the maintenance is given an end time", async () => {
     await page.fill("[name=until]", day + "T03:00");
     await page.fill("[name=reason]", "the disks come late");
     await page.click("dialog button.main");
-    await shows(page, ".note", /until .*03:00/);
+    await shows(page, ".node", /until .*03:00/);
+    await saveScreenshot(page, "maintenance");
     return Date.parse(end_of_server02()) === Date.parse(day + "T03:00");
 });
 await runTest("a page with a maintenance has no accessibility violation", () => checkAccessibility(page));
@@ -275,7 +317,7 @@ await runTest("the maintenance is ended on the page", async () => {
     await page.click("[data-do=maintenance-end]");
     await page.fill("[name=reason]", "disks are in");
     await page.click("dialog button.main");
-    await shows(page, ".verdict", "Nothing to do");
+    await shows(page, ".verdict.ok", "server02 is ready");
     return status().nodes[1].maintenance === null;
 });
 await runTest("an outdated command is refused, and the dialog shows its new effect", async () => {
@@ -294,37 +336,45 @@ await runTest("an unreachable active node is shown as possibly down", async () =
     writeFileSync(nodes + "/server01.dark", "");
     rmSync(nodes + "/server01.ok");
     await shows(page, ".verdict.act", "May be DOWN");
-    await shows(page, ".node", "Not known to serve: no answer");
-    await shows(page, ".note.act", "Is server01 off?");
+    await shows(page, ".node", "No answer");
+    await shows(page, ".problem.act", "Is server01 off?");
 });
 await runTest("the reason for a blocked group and the advice come first, then the resources", async () => {
-    await shows(page, "[data-key=outage]", /server01 does not answer.*What to do: Is server01 off\?/);
+    await shows(page, "[data-key=problems]", /server01 does not answer.*Is server01 off\?/);
     await shows(page, ".resources td", "was running");
     await page.locator("[data-key=waiting]").waitFor({ state: "detached" });
-    await checkOrder(page, "verdict", "outage", "resources", "commands");
+    await checkOrder(page, "verdict", "problems", "answers", "resources", "servers");
+});
+await runTest("the outage is an ongoing incident", async () => {
+    await shows(page, ".incident.failure", "ongoing");
+    await saveScreenshot(page, "outage");
 });
 await runTest("a page with an outage has no accessibility violation", () => checkAccessibility(page));
 await runTest("an outage has the same order on a phone, and fits", async () => {
     await phone.goto(address + "#/");
-    await shows(phone, "[data-key=outage]", "What to do");
-    await checkOrder(phone, "verdict", "outage", "resources");
+    await shows(phone, "[data-key=problems]", "Is server01 off?");
+    await saveScreenshot(phone, "outage-phone");
+    await checkOrder(phone, "verdict", "problems", "resources");
     return await fits(phone) && phone.locator(".resources").evaluate(one => one.scrollWidth <= one.clientWidth);
 });
 await runTest("the page recovers when the node is reachable again", async () => {
-    await page.focus("[data-key=machine] summary");
+    await page.focus(".more > summary");
     writeFileSync(nodes + "/server01.ok", "");
     rmSync(nodes + "/server01.dark");
     await shows(page, ".verdict.ok", "Runs on server01");
 });
 await runTest("the focus is kept when the reason for the outage disappears", () =>
-    page.evaluate(() => !document.querySelector("[data-key=outage]") && document.activeElement.textContent === "State diagram"));
-await runTest("an outage that blocks nothing also has a reason and advice", async () => {
+    page.evaluate(() => !document.querySelector("[data-key=problems]") && document.activeElement.textContent.startsWith("Details")));
+await runTest("an outage that blocks nothing has a reason and advice, and hides no other problem", async () => {
     rmSync(nodes + "/server02.ok");
-    await shows(page, ".node", "Unhealthy");
+    await shows(page, ".problem.warn", "server02");
+    await shows(page, "[data-key=server02] .probe.fail", "it is not there");
     rmSync(nodes + "/server01.ok");
     try {
-        await shows(page, "[data-key=outage]", /server01.*No other server is ready.*What to do: .*open “Why does it not move\?”/);
-        await checkOrder(page, "verdict", "outage");
+        await shows(page, ".problem.act", /server01.*baton status files/);
+        await shows(page, ".problem.warn", /server02.*Repair server02/);
+        await saveScreenshot(page, "problems");
+        await checkOrder(page, "verdict", "problems");
     } finally {
         writeFileSync(nodes + "/server01.ok", "");
         await shows(page, ".node[data-key=server01] .state", "Active"); // otherwise server02 could take over
@@ -332,11 +382,14 @@ await runTest("an outage that blocks nothing also has a reason and advice", asyn
     }
     await shows(page, ".verdict.ok", "Runs on server01");
 });
+const healthy = status();
 await runTest("the page warns that a failover may fail", async () => {
     const file = nodes + "/../baton.xml";
     writeFileSync(file, readFileSync(file, "utf8").replace('<readiness enabled="no"/>', ""));
     command("reload");
-    await shows(page, ".verdict.warn", "A failover may fail");
+    await shows(page, ".problem.warn", "A failover may fail");
+    await saveScreenshot(page, "checks");
+    return !/server02 is ready/.test(await text(page, ".verdict"));
 });
 process.kill(Number(process.env.BATOND));
 await runTest("a lost connection is shown, with the age of the data", () => shows(page, "#link", /No connection for .* old/));
@@ -347,6 +400,7 @@ await runTest("the page reconnects automatically", () => page.waitForFunction(()
 
 const fresh = await visit(operator);
 await shows(fresh, ".verdict", "Runs on");
+await fresh.locator(".probes summary").first().click();
 await fresh.locator("canvas").first().waitFor();
 const [files, bytes, paint] = await fresh.evaluate(() => {
     const parts = [...performance.getEntriesByType("navigation"), ...performance.getEntriesByType("resource")]
@@ -356,11 +410,49 @@ const [files, bytes, paint] = await fresh.evaluate(() => {
 });
 await runTest("the performance mark for the benchmark is set", () =>
     fresh.evaluate(() => performance.getEntriesByName("status-shown").length === 1));
-await runTest("the overview lists two groups by name", async () => {
-    await fresh.route("**/v1/groups", route => route.fulfill({ json: { groups: [status(), { ...status(), name: "archive" }] } }));
+
+// ---- large sites, from samples --------------------------------------------------------------------
+
+// Shows the page on a phone, checks it, and returns to the laptop.
+async function checkOnPhone(name) {
+    await fresh.setViewportSize(PHONE);
+    const narrow = await fits(fresh);
+    await saveScreenshot(fresh, name + "-phone");
+    await fresh.setViewportSize(LAPTOP);
+    return narrow;
+}
+
+const serve = (path, json) => fresh.route(url => url.pathname === "/v1/" + path, route => route.fulfill({ json }));
+await fresh.route("**/v1/events?*", () => {}); // real events would contradict the samples
+await runTest("a healthy group with 18 probes and a month of incidents fits one screen", async () => {
+    await serve("groups/files", { group: addProbes(healthy), problems: [] });
+    await serve("groups/files/incidents", makeMonth());
     await fresh.reload();
-    await fresh.locator(".row").nth(1).waitFor();
-    deepStrictEqual(await fresh.locator(".row .name").allTextContents(), ["archive", "files"]);
+    await shows(fresh, "[data-key=incidents] a", "All 6");
+    deepStrictEqual(await fresh.locator(".probes").allInnerTexts(), ["9 probes pass", "9 probes pass"]);
+    await saveScreenshot(fresh, "healthy");
+    return await fitsOneScreen(fresh) && checkOnPhone("healthy");
+});
+await runTest("a short outage is visible in its day, and hours without a controller are unknown", async () => {
+    const day = fresh.locator(".days li").nth(20);
+    await day.click();
+    await shows(fresh, ".tip", "unknown 6 h, up 18 h");
+    return (await fresh.locator(".days .down").first().boundingBox()).height >= 3;
+});
+await runTest("fifty groups get a row each, the troubled ones first, below the problems of batond", async () => {
+    await serve("groups", makeFiftyGroups(healthy));
+    await fresh.reload();
+    await shows(fresh, "h1", "1 service needs attention");
+    await shows(fresh, ".problem", "can't be delivered");
+    const names = await fresh.locator(".row .name").allTextContents();
+    deepStrictEqual([names.length, ...names.slice(0, 4)], [50, "mail-37", "mail-12", "mail-1", "mail-2"]);
+    await saveScreenshot(fresh, "fifty");
+    await checkAccessibility(fresh);
+    return checkOnPhone("fifty");
+});
+await runTest("the overview is filtered", async () => {
+    await fresh.fill("[data-on=filter]", "down");
+    await fresh.waitForFunction(() => document.querySelectorAll(".row").length === 1);
 });
 await runTest("the whole page is smaller than 100 KB", () => bytes > 10000 && bytes < 100000);
 await runTest("the page makes no third-party request", () => origins.size === 1 && origins.has(new URL(address).origin));
