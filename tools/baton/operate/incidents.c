@@ -73,22 +73,20 @@ static void add_row(struct libscols_table *table, const json_t *incident, int wi
 {
     struct libscols_line *line = scols_table_new_line(table, NULL);
     bool is_failure = strcmp(json_text_at(incident, "kind"), "failure") == 0;
-    char id[24], when[64], outage[64];
+    char id[24], when[64], cause[1024];
 
     snprintf(id, sizeof id, "%lld", (long long)json_int_at(incident, "id"));
     snprintf(
-        outage, sizeof outage, "%s%s", format_outage(incident).text,
+        cause, sizeof cause, "%s%s", json_text_at(incident, "cause"),
         is_open(incident) ? " (ongoing)" : "");
     format_wall_time(json_int_at(incident, "began_ms"), false, when, sizeof when);
     when[strlen("2026-11-24 22:59")] = '\0';
     status_set_cell(line, 0, json_text_at(incident, "group"), "");
     status_set_cell(line, 1, id, "");
     status_set_cell(line, 2, when, "");
-    set_wrapped_cell(
-        line, 3, json_text_at(incident, "cause"), width * 4 / 7,
-        is_failure ? ansi_status_colour("fail") : "");
+    set_wrapped_cell(line, 3, cause, width * 4 / 7, is_failure ? ansi_status_colour("fail") : "");
     set_wrapped_cell(line, 4, get_action(incident), width * 3 / 7, "");
-    set_wrapped_cell(line, 5, outage, OUTAGE_WIDTH, "");
+    set_wrapped_cell(line, 5, format_outage(incident).text, OUTAGE_WIDTH, "");
 }
 
 static void add_wrapped_column(struct libscols_table *table, const char *name)
