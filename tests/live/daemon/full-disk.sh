@@ -14,6 +14,12 @@ build=$(cd "$1" && pwd) || exit 2
 # shellcheck source=tests/live/support/files-lab
 . "$(dirname "$0")/../support/files-lab"
 
+# SQLite reuses the space of its WAL file, so truncate that file too.
+fill_disk() {
+    sqlite3 "$work/state/journal.db" 'PRAGMA wal_checkpoint(TRUNCATE)' >/dev/null || fail "can't truncate the WAL file"
+    dd if=/dev/zero of="$work/state/ballast" bs=4k 2>/dev/null
+}
+
 fresh_nodes
 mkdir -m 700 "$work/state"
 mount -t tmpfs -o size=4m,mode=700 tmpfs "$work/state" || fail "no tmpfs"
@@ -21,7 +27,8 @@ mounted=$work/state
 start_daemon reserve.log
 wait_for 20 owner_is server01 || fail "server01 is not adopted, with reserved space"
 wait_for 20 test -s "$work/state/journal.db-reserve" || fail "no space is reserved"
-dd if=/dev/zero of="$work/state/ballast" bs=4k 2>/dev/null
+run_baton history --observations >/dev/null # writes the queued probe results
+fill_disk
 rm -f "$work/nodes/server01.ok"
 wait_for 20 owner_is server02 || fail "a full disk on the controller prevents a failover"
 wait_for 20 grep -q 'event=journal .*its file system is nearly full, only moves are still recorded' "$work/reserve.log" || fail "no warning is logged"
@@ -39,9 +46,7 @@ mounted=$work/state
 start_daemon first.log
 wait_for 20 owner_is server01 || fail "server01 is not adopted"
 
-# SQLite reuses the space of its WAL file, so truncate that file too.
-sqlite3 "$work/state/journal.db" 'PRAGMA wal_checkpoint(TRUNCATE)' >/dev/null || fail "can't truncate the WAL file"
-dd if=/dev/zero of="$work/state/ballast" bs=4k 2>/dev/null
+fill_disk
 rm -f "$work/nodes/server01.ok"
 wait_for 20 is_blocked_by journal || fail "the group is not blocked by the journal"
 sed -n 's/.*event=journal text="\(.*\)"/\1/p' "$work/first.log" | head -n 1
