@@ -106,7 +106,7 @@ void control_dispatch(
     struct control *control, const struct controller *controller,
     const struct group_record *record);
 
-/* Returns the group's one-line status summary (see verdict.h). The caller frees it. */
+/* Returns the group's one-line status summary (see headline.h). The caller frees it. */
 char *control_format_headline(const struct controller *controller, struct world *world);
 
 #endif

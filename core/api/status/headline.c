@@ -185,14 +185,14 @@ void headline_complete_status(json_t *group)
 json_t *headline_list_omitted(const json_t *group)
 {
     json_t *problems = problem_list(group), *omitted = json_array(), *problem;
-    const char *told = get_string(json_array_get(problems, 0), "cause");
+    const char *worst_cause = get_string(json_array_get(problems, 0), "cause");
     size_t i;
 
     json_array_foreach(problems, i, problem)
     {
-        bool is_told = strstr(told, get_string(problem, "cause")) != NULL;
+        bool is_included = strstr(worst_cause, get_string(problem, "cause")) != NULL;
 
-        if (!is_told && !member_equals(problem, "severity", "advice")) {
+        if (!is_included && !member_equals(problem, "severity", "advice")) {
             json_array_append(omitted, problem);
         }
     }

@@ -231,6 +231,11 @@ static void find_missing_fence(const json_t *group, json_t *problems)
     }
 }
 
+static bool is_in_use(const json_t *node)
+{
+    return member_is_true(node, "owns_group") || !has_text(node, "maintenance");
+}
+
 void problem_find_risks(const json_t *group, json_t *problems)
 {
     const json_t *node;
@@ -239,15 +244,20 @@ void problem_find_risks(const json_t *group, json_t *problems)
     find_policy_error(group, problems);
     EACH_NODE(group, i, node)
     {
-        if (member_is_true(node, "owns_group") || !has_text(node, "maintenance")) {
+        if (is_in_use(node)) {
             find_unknown_status(group, node, problems);
             find_unarmed_fence(group, node, problems);
             find_outside_instances(group, node, problems);
             find_unknown_health(group, node, problems);
-            find_probe_problems(node, problems);
         }
     }
     find_unpassed_checks(group, problems);
+    EACH_NODE(group, i, node)
+    {
+        if (is_in_use(node)) {
+            find_probe_problems(node, problems);
+        }
+    }
     find_colocation(group, problems);
     find_missing_fence(group, problems);
 }

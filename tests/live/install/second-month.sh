@@ -168,7 +168,7 @@ require "the controller is rebuilt" manual_type server03 baton-servers.7 restore
 check "it asks whether it is the only one" messages_expect 'ACTION NEEDED.*baton resume'
 commands=$(manual_example baton-servers.7 guide restore | wc -l)
 for group in redis web; do require "$group is resumed" baton resume $group; done
-check "it guards both again" messages_expect 'resolved.*runs on server04. server05 is ready'
+check "it guards both again" messages_expect 'resolved.*runs on server04. server05 is (ready|healthy)'
 count "rebuild the controller"
 
 # ---- The end ----

@@ -121,9 +121,9 @@ each_has_some() { has_some 1 && has_some 2 && has_some 3; }
 ok "each controller has some groups" each_has_some
 ok "nothing was moved or stopped" all_served_once
 group=$(one_of 2)
-names_controller() { of 1 status "$group" | grep -q "; controller control02"; }
+names_controller() { of 1 status "$group" --details | grep -q "; controller control02"; }
 ok "another controller names the group's controller" names_controller
-lists_controllers() { of 1 status | grep -q "control03: runs"; }
+lists_controllers() { of 1 status --details | grep -q "control03: runs"; }
 ok "the status lists the other controllers" lists_controllers
 shows_all() { [ "$(of 1 status | grep -c '^files[0-9]*  *runs on')" = $GROUPS_ALL ]; }
 ok "one controller shows all groups" shows_all
