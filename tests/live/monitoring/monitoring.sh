@@ -98,6 +98,8 @@ follows() { # NAME EXIT_CODE PATTERN
 }
 
 fresh_nodes
+# These nodes have no ssh server, so their periodic checks would fail.
+sed -i 's,<group name="files">,&<readiness enabled="no"/>,' "$work/baton.xml"
 port=$((12000 + $$ % 20000))
 sed -i "s,<control ,<api address=\"127.0.0.1\" port=\"$port\"/>&," "$work/baton.xml"
 follows "no daemon" 3 "UNKNOWN - can't reach batond at .*To do: "
@@ -122,6 +124,8 @@ verdict "PRTG's channels and their lookups" "$(
 
 # ---- The metrics ----------------------------------------------------------------------------
 
+sed -i 's,<readiness enabled="no"/>,,' "$work/baton.xml"
+run_baton reload >/dev/null || fail "the periodic checks are not turned on"
 run_baton check --format prometheus >"$work/metrics.txt"
 verdict "promtool check metrics" "$(promtool check metrics <"$work/metrics.txt" 2>&1)"
 
