@@ -18,8 +18,26 @@ static void format_requester(
     }
 }
 
-/* Submits a command to the group and returns its controller. If the command is refused or is a
- * dry run, handles the response and returns NULL. */
+/* Responds to a command that asks for what is already so. An earlier command may have caused that
+ * only just now, so this response waits for the same things. */
+static void send_unchanged(
+    struct control_client *client, const struct controller *controller,
+    const struct command *command, enum group_command what, const char *text)
+{
+    const struct group *group = controller_group(controller);
+    json_t *answer = json_pack(
+        "{s:b,s:o,s:o}", "changed", false, "text", text_to_json(text), "active_node",
+        control_json_node(group, group->owner));
+
+    if (what == GROUP_CMD_PAUSE) {
+        control_wait_for_pause(client, controller, answer, command->wait);
+    } else {
+        control_wait_for_journal(client, controller, answer);
+    }
+}
+
+/* Submits a command to the group and returns its controller. If the command is refused, changes
+ * nothing or is a dry run, handles the response and returns NULL. */
 static struct controller *submit_command(
     struct control_client *client, const struct command *command, enum group_command what,
     const char *node_name)
@@ -54,6 +72,10 @@ static struct controller *submit_command(
         err = controller_run_command(
             controller, what, node, command->force, by, command->reason, &error);
     }
+    if (err == BATON_ALREADY) {
+        send_unchanged(client, controller, command, what, error.text);
+        return NULL;
+    }
     if (err != BATON_OK) {
         control_send_failure(client, &error);
         return NULL;
@@ -80,10 +102,10 @@ static void run_move_command(
         return;
     }
     control_send_ok(
-        client,
-        json_pack(
-            "{s:I,s:s}", "move_id", (json_int_t)(move->kind == GROUP_MOVE_NONE ? 0 : move->id),
-            "kind", group_move_kind_name(move->kind)));
+        client, json_pack(
+                    "{s:b,s:I,s:s}", "changed", true, "move_id",
+                    (json_int_t)(move->kind == GROUP_MOVE_NONE ? 0 : move->id), "kind",
+                    group_move_kind_name(move->kind)));
 }
 
 /* Returns a group with a node of this name, unless the name is that of a group. */
@@ -211,7 +233,7 @@ static void run_journaled_command(
     const struct controller *controller = submit_command(client, command, what, node);
 
     if (controller != NULL) {
-        control_wait_for_journal(client, controller, NULL);
+        control_wait_for_journal(client, controller, json_pack("{s:b}", "changed", true));
     }
 }
 
@@ -225,7 +247,7 @@ void actions_pause(struct control_client *client, const struct command *command)
     control_wait_for_pause(
         client, controller,
         json_pack(
-            "{s:s}", "text",
+            "{s:b,s:s}", "changed", true, "text",
             "paused: Baton keeps monitoring, but makes no move; the service stays where it is"),
         command->wait);
 }

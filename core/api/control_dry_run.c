@@ -65,8 +65,12 @@ void control_dry_run_command(
 {
     const struct group *group = controller_group(controller);
     struct baton_error error;
+    enum baton_err err = controller_check_command(controller, command, &error);
 
-    if (controller_check_command(controller, command, &error) != BATON_OK) {
+    if (err == BATON_ALREADY) {
+        control_send_ok(
+            client, json_pack("{s:b,s:o}", "changed", false, "text", text_to_json(error.text)));
+    } else if (err != BATON_OK) {
         control_send_failure(client, &error);
     } else {
         start_dry_run(

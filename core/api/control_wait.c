@@ -40,6 +40,7 @@ void control_wait_finish(struct control_client *client, bool completed, const ch
     json_object_set_new(
         line, "took_ms", json_integer((json_int_t)(world_now_ms(world) - wait->began_ms)));
     if (completed) {
+        json_object_set_new(line, "changed", json_true());
         json_object_set_new(line, "text", text_to_json(text));
     } else {
         json_object_set_new(

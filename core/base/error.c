@@ -29,6 +29,7 @@ const char *baton_err_name(enum baton_err code)
         [BATON_TIMEOUT] = "timeout",
         [BATON_LIMIT] = "limit",
         [BATON_BUG] = "bug",
+        [BATON_ALREADY] = "already",
     };
 
     if ((unsigned)code >= sizeof names / sizeof names[0]) {

@@ -19,6 +19,7 @@ enum baton_err {
     BATON_TIMEOUT,   /* a deadline passed */
     BATON_LIMIT,     /* a limit was reached: memory, instruction budget, queue length */
     BATON_BUG,       /* an internal invariant was violated */
+    BATON_ALREADY,   /* the requested state exists, so nothing was done; a success for users */
 };
 
 #define BATON_ERROR_TEXT_MAX 1536

@@ -40,7 +40,7 @@ const struct command commands[] = {
      "Needs no batond. Changes nothing, except that it writes a file to the share\n"
      "and removes it again. Exits with 0 if all checks pass, 1 if one fails or can't\n"
      "be made, 2 if the configuration can't be used. A running batond repeats its\n"
-     "own checks at once if their results differ.\n",
+     "own checks at once if their results differ. A missing drill is only advice.\n",
      "  baton preflight\n"
      "  baton preflight mail --report report.txt\n"
      "  baton preflight --script baton-check.ps1\n"

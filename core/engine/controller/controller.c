@@ -300,6 +300,58 @@ void controller_free(struct controller *controller)
     memory_free(controller);
 }
 
+/* Returns a probe of the owner's service whose latest run failed, even if only once; or -1. */
+static int find_failing_probe(const struct group *g)
+{
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        const struct group_health *health = &g->node[g->owner].health.probe[i];
+        bool tests_service = g->rules.probe[i].own || g->rules.probe[i].needed;
+
+        if (tests_service && !health->resting && health->last == GROUP_FAIL) {
+            return i;
+        }
+    }
+    return -1;
+}
+
+/* Returns the result of a command, given the group's result `err`. A start or a move asks for a
+ * working service, so BATON_ALREADY becomes a refusal unless the owner serves its clients. */
+static enum baton_err confirm_result(
+    const struct controller *c, enum group_command command, enum baton_err err,
+    struct baton_error *error)
+{
+    const struct group *g = c->group;
+    bool is_move = command == GROUP_CMD_FAILOVER || command == GROUP_CMD_FAILBACK;
+    bool needs_service = is_move || command == GROUP_CMD_START;
+    struct controller_service service;
+    int probe;
+
+    if (err != BATON_ALREADY || !needs_service) {
+        return err;
+    }
+    controller_assess_service(c, &service);
+    if (service.level != SERVICE_UP) {
+        return baton_fail(
+            error, BATON_REFUSED, "%s, but the service is %s. %s; see: baton status %s",
+            is_move ? "that server owns the group already" : "the group is not stopped",
+            service.level == SERVICE_DOWN ? "down" : "not proven to work", service.why, g->name);
+    }
+    if (service.node != g->owner) {
+        return baton_fail(
+            error, BATON_REFUSED,
+            "the service runs on %s, which is not the active node; see: baton status %s",
+            group_node_name(g, service.node), g->name);
+    }
+    probe = find_failing_probe(g);
+    if (probe >= 0) {
+        return baton_fail(
+            error, BATON_REFUSED,
+            "the service may be down: the probe %s has just failed on %s; see: baton status %s",
+            g->rules.probe[probe].name, g->node[g->owner].name, g->name);
+    }
+    return BATON_ALREADY;
+}
+
 static enum baton_err submit_command(
     struct controller *c, struct group_event *event, int node, const char *by, const char *reason,
     struct baton_error *error)
@@ -307,7 +359,8 @@ static enum baton_err submit_command(
     event->u.operator.node = node;
     event->u.operator.by = by;
     event->u.operator.reason = reason;
-    return controller_handle_event(c, event, error);
+    return confirm_result(
+        c, event->u.operator.command, controller_handle_event(c, event, error), error);
 }
 
 enum baton_err controller_check_command(
@@ -316,7 +369,9 @@ enum baton_err controller_check_command(
     struct group_event event = controller_make_event(controller, GROUP_EV_OPERATOR);
 
     event.u = command->u;
-    return group_check_command(controller->group, &event, error);
+    return confirm_result(
+        controller, event.u.operator.command, group_check_command(controller->group, &event, error),
+        error);
 }
 
 enum baton_err controller_run_command(

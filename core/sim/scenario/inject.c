@@ -254,7 +254,9 @@ static void run_operator_command(struct run *run, const struct scenario_action *
     } else {
         send_operator_command(run, &run->instance[instance], action, &refused);
     }
-    if (refused.code != BATON_OK) {
+    if (refused.code == BATON_ALREADY) {
+        trace_update_entry(run, line, GROUP_OK, "%s: no change: %.600s", text, refused.text);
+    } else if (refused.code != BATON_OK) {
         trace_update_entry(run, line, GROUP_FAIL, "%s: refused: %.600s", text, refused.text);
     } else if (action->command == GROUP_CMD_CONFIRM_STOPPED) {
         sim_exempt_node(run->sim, action->node);

@@ -250,7 +250,7 @@ await runTest("a refused GET does not erase an idempotency key", async () => {
 });
 await runTest("the idempotency key of a refused request can be reused", async () => {
     const headers = { "Idempotency-Key": "7c9e667a" };
-    assertResponse(await act("failover", { to: (await group()).active_node }, { headers }), 409, "");
+    assertResponse(await act("confirm-stopped", { node: (await group()).active_node }, { headers }), 409, "");
     assertEqual((await act("pause", {}, { headers })).status, 200);
     assertEqual((await act("resume", {})).status, 200);
 });

@@ -26,7 +26,7 @@ require "baton new" manual_baton "${new[@]}"
 check "a failback away from the controller is planned" wait_for 30 lab_headline_has 'failback to server02'
 lab_reboot server01
 require "a reboot hands over" wait_for 60 lab_all_well server02
-check "there is no failback to the controller" not lab_baton failback mail
+check "there is no failback to the controller" grep 'server02 owns the group already' <(lab_baton failback mail 2>&1)
 
 require "baton add" manual_baton add "$(lab_address server03)"
 check "the new server comes before the controller" is_ranked server02 server03 server01

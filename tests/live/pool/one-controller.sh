@@ -30,7 +30,7 @@ require "another member shows the group" wait_for 30 lab_all_well server01
 check "and who runs it" prints 'server03: runs mail' status --details
 check "the pool has no problem" has_problems ''
 
-check "a refusal is passed on" not lab_baton failover --to server01
+check "a refusal is passed on" not lab_baton confirm-stopped mail server01 --reason mistake
 check "with its reason" output_has 'refused: '
 check "a dry run" prints server02 failover --dry-run
 check "an alarm" lab_baton alert mail clear

@@ -53,7 +53,7 @@ for name in servers addresses share-same fence failover-same paths licence; do
     check "$name" is ok $name ""
 done
 check "nothing was drilled yet" is unknown drill "" "no planned move"
-check "preflight exits with 1" grep -q "ended with 1" "$LAB_DIR/error"
+check "that does not fail preflight" grep -q "ended with 0" "$LAB_DIR/error"
 check "no byte was changed" diff "$LAB_DIR/before" <(hashes)
 
 # ---- Incorrect setups -----------------------------------------------------------------------

@@ -52,7 +52,8 @@ does_as_shown() {
 }
 
 check "dry runs send nothing to a node, run no hook, and record nothing" touches_nothing
-check "a failback to the active node is refused alike" refuses_alike failback
+check "a failback to the active node changes nothing alike" \
+    test "$(lab_baton failback --dry-run)" = "$(lab_baton failback || echo refused)"
 check "an unknown node is refused alike" refuses_alike failover --to server09
 check "a failover does what its dry run has shown" does_as_shown failover --wait
 require "server02 serves" settles_on server02

@@ -210,7 +210,8 @@ TEST(command_reaches_the_group_with_user_and_reason)
     ck_logged("confirm-stopped by alice (");
     ck_logged("via socket: unplugged");
     assert_error(
-        "POST /v1/groups/mail/failover {\"to\":\"server01\"}", "refused", "owns the group already");
+        "POST /v1/groups/mail/confirm-stopped {\"node\":\"server01\",\"reason\":\"r\"}", "refused",
+        "still runs the service");
 }
 
 TEST(alarm_reaches_the_group_and_its_result_is_returned)

@@ -351,7 +351,8 @@ static void report_result(struct change *change)
             json_text_at(headline, "state"), json_text_at(headline, "text"));
     }
     if (change->wizard.args->json) {
-        print_owned_json(json_pack("{s:b,s:O}", "ok", true, "not_cleaned", change->left));
+        print_owned_json(
+            json_pack("{s:b,s:b,s:O}", "ok", true, "changed", true, "not_cleaned", change->left));
     }
 }
 
@@ -370,7 +371,10 @@ static int run_change(struct change *change, const char *group, bool adds, const
         change->old = NULL;
         change->removes_group = true;
     }
-    if (!make_plan(change, group, adds, host)) {
+    if (adds && change->old == NULL && change_is_member(wizard->existing, group, host)) {
+        return change_confirm_member(wizard, group, host);
+    }
+    if (!new_check_pool(wizard) || !make_plan(change, group, adds, host)) {
         return new_report_failure(wizard, NEW_UNTOUCHED);
     }
     print_plan(change);

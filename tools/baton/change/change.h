@@ -4,6 +4,7 @@
  *   change.c          the main sequence: the plan, the moves, the reload
  *   change_config.c   edits, writes and restores the files on this machine
  *   change_join.c     prepares and checks the new server
+ *   change_member.c   `baton add` of a server that is a member already
  *   change_leave.c    takes Baton's files and keys off the old servers
  *
  * All that comes before the reload is undone if a step fails, except a move. */
@@ -60,6 +61,14 @@ bool change_inspect_server(struct change *change, const char *host);
 void change_print_joining(const struct change *change);
 bool change_prepare_server(struct change *change);
 bool change_restore_server(struct change *change);
+
+/* ---- change_member.c ---- */
+
+/* Returns true if the host is a node of the group `name`, or with NULL of every group. */
+bool change_is_member(const struct config *config, const char *name, const char *host);
+/* Succeeds if such a host has the given fence settings, and batond uses it. Changes nothing. Prints
+ * the result, and returns the exit code. */
+int change_confirm_member(struct wizard *wizard, const char *name, const char *host);
 
 /* ---- change_leave.c ---- */
 

@@ -144,6 +144,8 @@ const char *history_format_line(const json_t *row, char *text, size_t size);
 /* Builds the POST request for an operator's command such as "pause", with its group, reason and
  * user. `verb` is the last segment of the URL path (move.c). */
 json_t *move_build_request(const struct args *args, const char *verb);
+/* If the response to a command has "changed": false, prints the reason and returns true. */
+bool move_print_unchanged(const struct args *args, const json_t *answer);
 /* Sends and frees the request, and prints each step of the move. Returns the exit code. */
 int move_follow(const struct args *args, json_t *request);
 /* Sends a request to batond, frees it, and prints `done` on success. Returns the exit code. */

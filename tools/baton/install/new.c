@@ -424,6 +424,7 @@ static bool wait_until_ready(struct wizard *wizard, const struct args *args)
     }
     client_close(client);
     if (ready && args->json) {
+        json_object_set_new(status, "changed", json_true());
         print_json(status);
     } else if (json_bool_at(status, "ok")) {
         fputc('\n', wizard->out);
@@ -496,9 +497,9 @@ static bool start_group(struct wizard *wizard)
 
 /* ---- The main sequence ---- */
 
-static int run_wizard(struct wizard *wizard)
+static int create_group(struct wizard *wizard)
 {
-    if (!new_load_config(wizard) || !new_prepare_askpass(wizard) || !new_prompt_all(wizard) ||
+    if (!new_check_pool(wizard) || !new_prepare_askpass(wizard) || !new_prompt_all(wizard) ||
         !detect_active_server(wizard) || !check_service_port(wizard) ||
         !new_choose_accounts(wizard)) {
         return new_report_failure(wizard, NEW_UNTOUCHED);
@@ -533,6 +534,17 @@ static int run_wizard(struct wizard *wizard)
     return start_group(wizard)
                ? BATON_DONE
                : new_report_failure(wizard, "The configuration and its files were kept.");
+}
+
+static int run_wizard(struct wizard *wizard)
+{
+    const struct config_group *group;
+
+    if (!new_load_config(wizard)) {
+        return new_report_failure(wizard, NEW_UNTOUCHED);
+    }
+    group = new_find_existing(wizard);
+    return group != NULL ? new_confirm_existing(wizard, group) : create_group(wizard);
 }
 
 int command_new(const struct args *args)

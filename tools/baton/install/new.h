@@ -2,6 +2,7 @@
  *
  *   new.c            the main sequence: the plan, the changes, the start of batond
  *   new_wizard.c     setup, errors and requests to batond; also for change.h
+ *   new_existing.c   compares the options with a group that exists already
  *   new_prompt.c     gets an answer from an option or the terminal
  *   new_login.c      the questions about the servers, and the first login
  *   new_questions.c  the other questions, and the validation of the answers
@@ -148,8 +149,20 @@ int new_end_dry_run(const struct wizard *wizard);
 /* Sends a request to batond, frees it, and waits for the result. `what` begins the error. */
 bool new_request(struct wizard *wizard, const struct args *args, json_t *request, const char *what);
 
+/* ---- new_existing.c ---- */
+
+/* Returns the configured group that the command line means, by its name or its service; or NULL. */
+const struct config_group *new_find_existing(struct wizard *wizard);
+/* Succeeds if the group agrees with all given options, is guarded, and is not down. Changes
+ * nothing. Prints the result, and returns the exit code. */
+int new_confirm_existing(struct wizard *wizard, const struct config_group *group);
+
 /* ---- new_login.c, new_questions.c ---- */
 
+/* Returns the group's node with this name, address or host name, or NULL. */
+const struct config_node *new_find_member(const struct config_group *group, const char *host);
+/* Returns the first of the group's servers that admits Baton's key, or NULL. */
+struct new_server *new_connect_member(struct wizard *wizard, const struct config_group *group);
 bool new_add_server(struct wizard *wizard, const char *host);
 bool new_connect_server(struct wizard *wizard, struct new_server *server);
 bool new_check_user_name(struct wizard *wizard, const char *name);
@@ -191,6 +204,8 @@ bool new_prompt_mail_policy(struct wizard *wizard);
 void new_sum_up_units(struct wizard *wizard);
 /* Returns a unit in start order, from 0: the companions come first. */
 const struct new_unit *new_get_ordered_unit(const struct wizard *wizard, int rank);
+/* Returns true if the path of the group's policy contains `name`. */
+bool new_has_policy(const struct config_group *group, const char *name);
 /* Returns the name of the configured group that manages the unit on the server, or NULL. */
 const char *new_find_unit_group(
     const struct wizard *wizard, const struct new_server *server, const char *unit);

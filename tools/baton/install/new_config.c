@@ -61,11 +61,8 @@ bool new_load_config(struct wizard *wizard)
         return true;
     }
     /* Check the owner again after loading, because the configuration may name the daemon's user. */
-    if (config_load(wizard->file, &wizard->existing, &wizard->error) != BATON_OK ||
-        !check_directory(wizard)) {
-        return false;
-    }
-    return new_check_pool(wizard);
+    return config_load(wizard->file, &wizard->existing, &wizard->error) == BATON_OK &&
+           check_directory(wizard);
 }
 
 void new_build_paths(struct wizard *wizard)

@@ -9,17 +9,43 @@
 #include <stdlib.h>
 #include <string.h>
 
+static const struct config_node *find_node(const struct config_group *group, const char *host)
+{
+    for (const struct config_node *node = group->node; node < group->node + group->n_nodes;
+         node++) {
+        if (strcmp(node->name, host) == 0 || strcmp(node->address, host) == 0) {
+            return node;
+        }
+    }
+    return NULL;
+}
+
+const struct config_node *new_find_member(const struct config_group *group, const char *host)
+{
+    const struct config_node *node = find_node(group, host);
+    struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *found;
+
+    if (node != NULL || getaddrinfo(host, NULL, &hints, &found) != 0) {
+        return node;
+    }
+    for (const struct addrinfo *at = found; at != NULL && node == NULL; at = at->ai_next) {
+        char address[INET6_ADDRSTRLEN] = "";
+
+        getnameinfo(at->ai_addr, at->ai_addrlen, address, sizeof address, NULL, 0, NI_NUMERICHOST);
+        node = find_node(group, address);
+    }
+    freeaddrinfo(found);
+    return node;
+}
+
 /* Returns a configured node with this name or address, or NULL. */
 static const struct config_node *find_known_node(const struct wizard *wizard, const char *host)
 {
     for (int i = 0; wizard->existing != NULL && i < wizard->existing->n_groups; i++) {
-        const struct config_group *group = &wizard->existing->group[i];
+        const struct config_node *node = find_node(&wizard->existing->group[i], host);
 
-        for (const struct config_node *node = group->node; node < group->node + group->n_nodes;
-             node++) {
-            if (strcmp(node->name, host) == 0 || strcmp(node->address, host) == 0) {
-                return node;
-            }
+        if (node != NULL) {
+            return node;
         }
     }
     return NULL;
@@ -187,6 +213,23 @@ bool new_connect_server(struct wizard *wizard, struct new_server *server)
         }
     }
     return true;
+}
+
+struct new_server *new_connect_member(struct wizard *wizard, const struct config_group *group)
+{
+    for (int i = 0; i < group->n_nodes; i++) {
+        const struct config_node *node = &group->node[i];
+        struct new_server *server = &wizard->server[wizard->n_servers];
+
+        if (config_node_is_windows(node) || !new_add_server(wizard, node->address)) {
+            continue;
+        }
+        server->facts = json_object();
+        if (new_ssh_reuse_login(wizard, server, node, true)) {
+            return server;
+        }
+    }
+    return NULL;
 }
 
 bool new_prompt_servers(struct wizard *wizard)

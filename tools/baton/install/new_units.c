@@ -25,7 +25,7 @@ bool new_is_in_mail_policy(const struct wizard *wizard, const struct new_unit *u
 
 /* ---- Units of other groups ---- */
 
-static bool has_policy(const struct config_group *group, const char *name)
+bool new_has_policy(const struct config_group *group, const char *name)
 {
     return group->policy_file != NULL && strstr(group->policy_file, name) != NULL;
 }
@@ -44,10 +44,10 @@ static bool group_manages_unit(const struct config_group *group, const char *uni
             return true;
         }
     }
-    if (has_policy(group, NEW_MAIL_POLICY)) {
+    if (new_has_policy(group, NEW_MAIL_POLICY)) {
         return new_get_mail_port(unit) != 0;
     }
-    return has_policy(group, "smartermail") && strcmp(unit, "MailService") == 0;
+    return new_has_policy(group, "smartermail") && strcmp(unit, "MailService") == 0;
 }
 
 const char *new_find_unit_group(

@@ -207,7 +207,7 @@ void new_suggest_setup(const struct wizard *wizard)
             wizard->out);
     }
     if (wizard->args->json) {
-        printf("{\"ok\":true,\"next\":\"%s\"}\n", command);
+        printf("{\"ok\":true,\"changed\":true,\"next\":\"%s\"}\n", command);
     }
     free(config);
 }

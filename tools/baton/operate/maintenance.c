@@ -70,7 +70,7 @@ static int request_for_group(const struct args *args, int64_t until_ms)
 }
 
 /* Returns the names of the server's groups that the command would change. If it would change none,
- * returns the first group, whose refusal says why. */
+ * returns the first group, whose response says so. */
 static json_t *list_groups(const struct args *args, const json_t *status)
 {
     json_t *names = json_array(), *group, *first = NULL;

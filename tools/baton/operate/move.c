@@ -26,6 +26,15 @@ json_t *move_build_request(const struct args *args, const char *verb)
     return request;
 }
 
+bool move_print_unchanged(const struct args *args, const json_t *answer)
+{
+    if (!json_is_false(json_object_get(answer, "changed"))) {
+        return false;
+    }
+    printf("%s: %s\n", args->arg[0], json_text_at(answer, "text"));
+    return true;
+}
+
 /* Prints one step of a move, without a total, because steps are added while the move runs. */
 static void print_step(const json_t *step)
 {
@@ -146,6 +155,9 @@ int move_follow(const struct args *args, json_t *request)
 
 static void print_started(const struct args *args, const json_t *answer)
 {
+    if (move_print_unchanged(args, answer)) {
+        return;
+    }
     printf("the %s of %s has begun", json_text_at(answer, "kind"), args->arg[0]);
     printf("; follow it with: baton status %s --watch\n", args->arg[0]);
 }
@@ -196,7 +208,7 @@ int move_send_command(const struct args *args, json_t *request, const char *done
     }
     if (args->json) {
         print_json(answer);
-    } else {
+    } else if (!move_print_unchanged(args, answer)) {
         printf("%s: %s\n", args->arg[0], done);
     }
     print_response_warning(args, answer);

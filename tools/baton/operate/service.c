@@ -121,6 +121,7 @@ static int run_command(
     enum progress progress = RUNNING;
     int code;
     json_t *answer = client_request(args, move_build_request(args, verb), &code);
+    bool has_changed = !json_is_false(json_object_get(answer, "changed"));
 
     print_response_warning(args, answer);
     while (answer != NULL && progress < DONE && client_now_ms() - busy_ms < IDLE_MS) {
@@ -133,6 +134,7 @@ static int run_command(
         show_progress(args, json_object_get(json_object_get(answer, "group"), "waiting"));
     }
     show_progress(args, NULL);
+    json_object_set_new(answer, "changed", json_boolean(has_changed));
     code = answer != NULL
                ? print_result(args, verb, answer, progress == DONE, client_now_ms() - began_ms)
                : code;

@@ -150,6 +150,26 @@ static void preflight_fini(struct preflight *preflight)
     etcd_health_free(preflight->etcd_health);
 }
 
+bool preflight_is_advice(const json_t *check)
+{
+    return strcmp(json_text_at(check, "name"), "drill") == 0 &&
+           strcmp(json_text_at(check, "outcome"), "ok") != 0;
+}
+
+static bool has_passed(const json_t *checks)
+{
+    const json_t *check;
+    size_t i;
+
+    json_array_foreach(checks, i, check)
+    {
+        if (strcmp(json_text_at(check, "outcome"), "ok") != 0 && !preflight_is_advice(check)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static json_t *preflight_to_json(const struct preflight *preflight)
 {
     const struct context *context = preflight->context;
@@ -163,6 +183,8 @@ static json_t *preflight_to_json(const struct preflight *preflight)
         json_t *checks =
             control_json_readiness(run->readiness, context->group[i].state, context->world);
 
+        json_object_set_new(
+            checks, "ok", json_boolean(has_passed(json_object_get(checks, "checks"))));
         ok = ok && json_bool_at(checks, "ok");
         json_object_update(group, checks);
         json_decref(checks);

@@ -16,4 +16,7 @@ void preflight_print_tables(const json_t *result);
 /* Implements --script. Returns the exit code. */
 int preflight_write_script(const struct args *args);
 
+/* Returns true for a check that has not passed, but fails nothing: a missing or old drill. */
+bool preflight_is_advice(const json_t *check);
+
 #endif

@@ -26,6 +26,9 @@ static void fill_grid(struct preflight_grid *grid, const json_t *group)
         const char *node = json_text_at(check, "node"), *outcome = json_text_at(check, "outcome");
         int at = 0;
 
+        if (preflight_is_advice(check)) {
+            continue;
+        }
         grid->count++;
         grid->ok += strcmp(outcome, "ok") == 0;
         grid->fail += strcmp(outcome, "fail") == 0;
@@ -88,6 +91,9 @@ static const char *get_outcome_symbol(const json_t *check)
     if (check == NULL) {
         return "   ";
     }
+    if (preflight_is_advice(check)) {
+        return "tip";
+    }
     if (strcmp(outcome, "ok") == 0) {
         return ansi_is_enabled() ? " ✓ " : "ok ";
     }
@@ -95,6 +101,12 @@ static const char *get_outcome_symbol(const json_t *check)
         return ansi_is_enabled() ? " ✗ " : "NO ";
     }
     return " ? ";
+}
+
+static const char *get_outcome_colour(const json_t *check)
+{
+    return preflight_is_advice(check) ? ansi_dim()
+                                      : ansi_status_colour(json_text_at(check, "outcome"));
 }
 
 static int get_column_width(const char *head)
@@ -110,8 +122,7 @@ static void print_outcome_symbol(const json_t *check, const char *head)
     int width = get_column_width(head), before = (width - SYMBOL_WIDTH) / 2;
 
     printf(
-        "%*s%s%s%s%*s  ", before, "",
-        check != NULL ? ansi_status_colour(json_text_at(check, "outcome")) : "",
+        "%*s%s%s%s%*s  ", before, "", check != NULL ? get_outcome_colour(check) : "",
         get_outcome_symbol(check), check != NULL ? ansi_reset() : "", width - SYMBOL_WIDTH - before,
         "");
 }
@@ -188,7 +199,7 @@ static void print_details(const struct preflight_grid *grid, const char *name, i
             continue;
         }
         printf(
-            "%*s%s%s%s%s%s\n", indent, "", ansi_status_colour(json_text_at(check, "outcome")),
+            "%*s%s%s%s%s%s\n", indent, "", get_outcome_colour(check),
             node >= 0 && node < grid->n_nodes ? grid->node[node] : "", node >= 0 ? ": " : "",
             json_text_at(check, "detail"), ansi_reset());
         if (advice[0] != '\0' && strcmp(advice, last_advice) != 0) {

@@ -53,10 +53,17 @@ static int ask_daemon(
     return report != NULL ? show_report(args, report, print) : code;
 }
 
+static void print_command(const struct args *args, const json_t *answer)
+{
+    if (!move_print_unchanged(args, answer)) {
+        simulate_print_run(args, answer);
+    }
+}
+
 int what_if_command(const struct args *args, json_t *request)
 {
     json_object_set_new(request, "dry_run", json_true());
-    return ask_daemon(args, request, simulate_print_run);
+    return ask_daemon(args, request, print_command);
 }
 
 static void print_parts(const json_t *parts)

@@ -56,9 +56,6 @@ static enum baton_err begin_operator_move(
     const struct group_node *owner = g->owner == GROUP_NOBODY ? NULL : &g->node[g->owner];
     enum group_move_kind kind = GROUP_MOVE_FAILOVER;
 
-    if (node == g->owner) {
-        return baton_fail(error, BATON_REFUSED, "%s owns the group already", n->name);
-    }
     if (n->maintenance.why[0] != '\0') {
         return baton_fail(
             error, BATON_REFUSED, "%s: %s; to end the maintenance: baton maintenance %s %s --end",
@@ -125,6 +122,18 @@ static int find_failback_target(const struct group *g)
     return ready;
 }
 
+/* Returns true if the move's destination is the owner. A failback's is the most preferred node. */
+static bool is_move_to_owner(const struct group *g, int node, bool is_failback)
+{
+    if (g->owner == GROUP_NOBODY) {
+        return false;
+    }
+    if (is_failback && node == GROUP_NOBODY) {
+        return g->owner == 0;
+    }
+    return node == g->owner;
+}
+
 /* Executes a failover or failback command, which may interrupt a long-running start or repair. */
 static enum baton_err execute_move(
     struct group *g, struct group_effects *fx, const struct group_event *ev, const char *why,
@@ -136,6 +145,9 @@ static enum baton_err execute_move(
                       node != g->owner && g->now_ms - g->operation.began_ms >= GROUP_SILENT_MS;
     enum baton_err err =
         interrupts ? admission_check_group(g, true, error) : group_check_move(g, true, error);
+    bool is_only_paused =
+        g->wanted == GROUP_WANT_PAUSED && g->blocked == GROUP_BLOCKED_NONE && !group_is_busy(g);
+    bool owner_stays = is_only_paused || group_check_move(g, true, NULL) == BATON_OK;
 
     if (g->shadow) {
         return baton_fail(
@@ -143,6 +155,10 @@ static enum baton_err execute_move(
             "this batond runs in shadow mode and takes no action: move %s with your current "
             "failover tool",
             g->name);
+    }
+    if (owner_stays && is_move_to_owner(g, node, back)) {
+        return baton_fail(
+            error, BATON_ALREADY, "%s owns the group already", g->node[g->owner].name);
     }
     if (err != BATON_OK) {
         return err;
@@ -159,8 +175,9 @@ static enum baton_err execute_move(
     }
     if (back && node == g->owner) {
         return baton_fail(
-            error, BATON_REFUSED, "%s is the preferred healthy node and owns the group already",
-            g->node[node].name);
+            error, BATON_REFUSED,
+            "the preferred %s is not ready, so the group stays on %s; see: baton status %s",
+            g->node[0].name, g->node[node].name, g->name);
     }
     if (back && g->node[node].priority > g->node[g->owner].priority) {
         return baton_fail(

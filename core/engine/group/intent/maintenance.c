@@ -71,6 +71,8 @@ enum baton_err maintenance_check_request(
     const struct group *g, int node, int64_t until_ms, struct baton_error *error)
 {
     const struct group_node *n = &g->node[node];
+    int64_t end_ms = n->maintenance.wall.until_ms;
+    bool has_new_end = until_ms != 0 && until_ms != end_ms;
     char at[DATE_SIZE];
 
     if (until_ms != 0 && (until_ms <= g->wall_ms || until_ms - g->wall_ms > MAINTENANCE_AHEAD_MS)) {
@@ -79,11 +81,16 @@ enum baton_err maintenance_check_request(
             "the maintenance can't end at %s: give a time in the future, within a year",
             date_format(until_ms, false, at));
     }
-    if (until_ms == 0 && n->maintenance.why[0] != '\0') {
-        return baton_fail(
-            error, BATON_REFUSED, "%s is in maintenance already: %s", n->name, n->maintenance.why);
+    if (n->maintenance.why[0] == '\0' || has_new_end) {
+        return BATON_OK;
     }
-    return BATON_OK;
+    if (end_ms != 0) {
+        return baton_fail(
+            error, BATON_ALREADY, "%s is in maintenance already, until %s: %s", n->name,
+            date_format(end_ms, false, at), n->maintenance.why);
+    }
+    return baton_fail(
+        error, BATON_ALREADY, "%s is in maintenance already: %s", n->name, n->maintenance.why);
 }
 
 void maintenance_request(
@@ -133,7 +140,7 @@ enum baton_err maintenance_end(
     bool announce = n->maintenance.why[0] != '\0';
 
     if (!is_requested(n)) {
-        return baton_fail(error, BATON_REFUSED, "%s is not in maintenance", n->name);
+        return baton_fail(error, BATON_ALREADY, "%s is not in maintenance", n->name);
     }
     record_end(g, fx, node, why);
     effects_add_notice(

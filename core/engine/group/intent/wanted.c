@@ -1,9 +1,9 @@
 /* What an operator wants of a group: running, stopped or paused; and a restart.
  *
  *   from      pause     resume      stop      start
- *   running   paused    unblocks    stopped   refused
- *   paused    refused   running     stopped   refused
- *   stopped   refused   unblocks    refused   running
+ *   running   paused    unblocks    stopped   already
+ *   paused    already   running     stopped   refused
+ *   stopped   refused   unblocks    already   running
  *
  * In a pause, a person may move the service, so all nodes are checked again afterwards. Baton
  * enforces a stop, so what is proven about the nodes stays valid. A stopped group has no owner. */
@@ -22,6 +22,14 @@ static enum baton_err refuse_while_stopped(const struct group *g, struct baton_e
         g->wanted_why, g->name);
 }
 
+/* In a pause, a status check disarms self-fencing. The response to `baton pause` waits for that. */
+static void check_all_nodes(const struct group *g, struct group_effects *fx)
+{
+    for (int i = 0; i < g->n_nodes; i++) {
+        effects_add_status_check(fx, i);
+    }
+}
+
 static void set_wanted(
     struct group *g, struct group_effects *fx, enum group_wanted wanted, const char *why)
 {
@@ -37,16 +45,15 @@ static void set_wanted(
     SET_TEXT(g->wanted_why, why);
     effects_add_record(g, fx, GROUP_REC_PAUSE, why)->value[0] = wanted == GROUP_WANT_STOPPED;
     effects_add_notice(fx, GROUP_NOTICE_PAUSED, GROUP_NOBODY, "%s", why);
-    for (int i = 0; i < g->n_nodes; i++) {
-        effects_add_status_check(fx, i); /* In a pause, the runtime then disarms self-fencing. */
-    }
+    check_all_nodes(g, fx);
 }
 
 enum baton_err wanted_pause(
     struct group *g, struct group_effects *fx, const char *why, struct baton_error *error)
 {
     if (g->wanted == GROUP_WANT_PAUSED) {
-        return baton_fail(error, BATON_REFUSED, "the group is paused already: %s", g->wanted_why);
+        check_all_nodes(g, fx);
+        return baton_fail(error, BATON_ALREADY, "the group is paused already: %s", g->wanted_why);
     }
     if (g->wanted == GROUP_WANT_STOPPED) {
         return refuse_while_stopped(g, error);
@@ -62,7 +69,7 @@ enum baton_err wanted_stop(
     struct group *g, struct group_effects *fx, const char *why, struct baton_error *error)
 {
     if (g->wanted == GROUP_WANT_STOPPED) {
-        return baton_fail(error, BATON_REFUSED, "the group is stopped already: %s", g->wanted_why);
+        return baton_fail(error, BATON_ALREADY, "the group is stopped already: %s", g->wanted_why);
     }
     if (g->shadow) {
         return refuse_in_shadow(error);
@@ -143,7 +150,7 @@ enum baton_err wanted_resume(
         return refuse_while_stopped(g, error);
     }
     if (!is_blocked && group_count_recent_failovers(g) == 0) {
-        return baton_fail(error, BATON_REFUSED, "the group is neither paused nor blocked");
+        return baton_fail(error, BATON_ALREADY, "the group is neither paused nor blocked");
     }
     if (g->blocked == GROUP_BLOCKED_ASK) {
         return baton_fail(error, BATON_REFUSED, "%s", g->blocked_why);
@@ -159,7 +166,7 @@ enum baton_err wanted_start(
             error, BATON_REFUSED, "the group is paused, not stopped: `baton resume` ends that");
     }
     if (g->wanted == GROUP_WANT_RUNNING) {
-        return baton_fail(error, BATON_REFUSED, "the group is not stopped");
+        return baton_fail(error, BATON_ALREADY, "the group is not stopped");
     }
     if (g->blocked == GROUP_BLOCKED_EPOCH) {
         return baton_fail(error, BATON_REFUSED, "%s", g->blocked_why);

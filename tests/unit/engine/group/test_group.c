@@ -526,7 +526,7 @@ TEST(a_server_in_maintenance_is_no_target)
         fixture_command(&s, GROUP_CMD_MAINTENANCE, GROUP_NOBODY, false, "x", &error),
         BATON_INVALID);
     ck_assert_int_eq(
-        fixture_command(&s, GROUP_CMD_MAINTENANCE, 1, false, "again", &error), BATON_REFUSED);
+        fixture_command(&s, GROUP_CMD_MAINTENANCE, 1, false, "again", &error), BATON_ALREADY);
     ck_assert_str_eq(
         error.text, "server02 is in maintenance already: maintenance by root: new disks");
     ck_assert_int_eq(
@@ -542,7 +542,7 @@ TEST(a_server_in_maintenance_is_no_target)
     ck_assert(fixture_is_stopped(&s, 1));
     ck_assert_int_eq(fixture_command(&s, GROUP_CMD_MAINTAINED, 1, false, NULL, &error), BATON_OK);
     ck_assert_int_eq(
-        fixture_command(&s, GROUP_CMD_MAINTAINED, 1, false, NULL, &error), BATON_REFUSED);
+        fixture_command(&s, GROUP_CMD_MAINTAINED, 1, false, NULL, &error), BATON_ALREADY);
     ck_assert_str_eq(error.text, "server02 is not in maintenance");
     fixture_advance(&s, 10 * 1000);
     ck_assert_int_eq(s.group->node[1].fsm.state, FSM_STANDBY);
@@ -1226,9 +1226,8 @@ TEST(an_operator_moves_a_healthy_service_and_back)
     ck_traced("server01 Standby → FailingBack: failback by root");
     ck_assert_int_eq(s.group->owner, 0);
     ck_assert_int_eq(
-        fixture_command(&s, GROUP_CMD_FAILBACK, GROUP_NOBODY, false, NULL, &error), BATON_REFUSED);
-    ck_assert_str_eq(
-        error.text, "server01 is the preferred healthy node and owns the group already");
+        fixture_command(&s, GROUP_CMD_FAILBACK, GROUP_NOBODY, false, NULL, &error), BATON_ALREADY);
+    ck_assert_str_eq(error.text, "server01 owns the group already");
     fixture_end(&s);
 }
 

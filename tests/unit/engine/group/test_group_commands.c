@@ -57,12 +57,12 @@ TEST(a_paused_group_can_be_stopped_once_its_move_has_ended)
 
 TEST(only_a_start_ends_a_stop)
 {
-    ck_refused(GROUP_CMD_START, "not stopped");
+    ck_assert_int_eq(run_command(GROUP_CMD_START), BATON_ALREADY);
     ck_accepted(GROUP_CMD_STOP);
     fixture_advance(&s, 10000);
     fixture_boot(&s);
     fixture_advance(&s, 10000);
-    ck_refused(GROUP_CMD_STOP, "stopped already");
+    ck_assert_int_eq(run_command(GROUP_CMD_STOP), BATON_ALREADY);
     ck_refused(GROUP_CMD_PAUSE, "baton start");
     ck_refused(GROUP_CMD_RESUME, "baton start");
     ck_assert(fixture_is_stopped(&s, 0) && fixture_is_stopped(&s, 1));
@@ -143,7 +143,7 @@ TEST(checking_a_command_does_not_change_the_group)
 
     event.u.operator.command = GROUP_CMD_FAILOVER;
     event.u.operator.by = "root";
-    ck_assert_int_eq(group_check_command(s.group, &event, &error), BATON_REFUSED);
+    ck_assert_int_eq(group_check_command(s.group, &event, &error), BATON_ALREADY);
     event.u.operator.node = 1;
     ck_assert_int_eq(group_check_command(s.group, &event, &error), BATON_OK);
     fixture_advance(&s, 10000);

@@ -325,11 +325,27 @@ TEST(a_move_as_json_is_one_line_an_event)
     ck_assert_int_eq(lines, 18);
 }
 
+TEST(asking_for_what_is_already_so_succeeds)
+{
+    static const char *const commands[] = {
+        "failover mail --to server01", "failover mail --to server01 --wait", "failback mail",
+        "failback mail --dry-run"};
+
+    for (size_t i = 0; i < sizeof commands / sizeof commands[0]; i++) {
+        cli_run(commands[i]);
+        cli_expect_exit(0);
+        cli_expect("mail: server01 owns the group already");
+    }
+    cli_run("resume mail --json");
+    cli_expect_exit(0);
+    cli_expect("\"changed\": false");
+}
+
 TEST(refusals_and_unknown_names_end_with_1)
 {
-    cli_run("failover mail --to server01");
+    cli_run("confirm-stopped mail server01 --reason mistake");
     cli_expect_exit(1);
-    cli_expect("server01 owns the group already");
+    cli_expect("still runs the service");
     cli_run("pause nothing");
     cli_expect_exit(1);
     cli_expect("known groups: mail, empty");

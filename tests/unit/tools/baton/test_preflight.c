@@ -183,11 +183,11 @@ TEST(unreachable_node_is_reported_once)
 
 /* ---- Checks of fences and drills ---- */
 
-TEST(check_is_unknown_without_a_drill)
+TEST(missing_drill_is_only_advice)
 {
     cli_run(cli_add_config("preflight mail"));
-    cli_expect_exit(1);
-    cli_expect("  ?                        a planned move was tested recently\n"
+    cli_expect_exit(0);
+    cli_expect(" tip                       a planned move was tested recently\n"
                "                           no planned move is in the journal\n"
                "                           do this: test a move at a quiet hour: baton drill mail "
                "--wait\n");
@@ -212,12 +212,13 @@ TEST(fence_hook_needs_an_enabled_program)
                "the server is fenced, then the service moves: hook fence\n");
 }
 
-TEST(old_drill_fails_the_check)
+TEST(old_drill_is_only_advice)
 {
     ck_assert_int_eq(mkdir(cli_path("state"), 0700), 0);
     record_drill(91 * (int64_t)86400000);
     cli_run(cli_add_config("preflight mail"));
-    cli_expect(" NO                        a planned move was tested recently\n"
+    cli_expect_exit(0);
+    cli_expect(" tip                       a planned move was tested recently\n"
                "                           91 days ago\n");
 }
 

@@ -241,6 +241,13 @@ print_unit_state() {
     fi
 }
 
+# print_unit_names UNIT: reports the unit's names, also the aliases that exist only while it is enabled.
+print_unit_names() {
+    names=$(systemctl show --value -p Names -- "$1")
+    aliases=$(systemctl cat -- "$1" | sed -n 's/^Alias=//p')
+    printf 'unit-name %s\n' $names $aliases
+}
+
 # print_address_use ADDRESS INTERFACE: reports whether another machine has the address, by ARP or else ping.
 print_address_use() {
     manage_address unique "$1" "$2"
