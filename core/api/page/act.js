@@ -60,6 +60,7 @@ function render_consequence({ what, group, node, to }, rows) {
     case "confirm-stopped": return [
         el("p", null, `You confirm that ${node} is off, or does not serve ${name}. Baton starts ${name} on another server at once.`),
         el("p.bad", null, create_icon("warn"), ` If ${node} still serves, two servers write the same data.`),
+        el("p", null, "Check at its power switch or hypervisor, not by a ping."),
         el("label.check", null, el("input", { type: "checkbox", required: true }), `I have seen that ${node} is off or stopped`)];
     default: return el("p", null, group.blocked ? describe_resume(group)
         : `Baton checks all servers again, and resumes moving ${name} when necessary.`);

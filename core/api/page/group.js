@@ -130,7 +130,8 @@ function render_probe(group, node, one) {
         el("span.name", null, one.name, el("span.unseen", null, `: ${state}`)),
         create_chart_box(group.name, node.name, one.name),
         el("span.number", null, old || !one.latency_us ? "" : format_elapsed(one.latency_us / 1000)),
-        el("span.detail", null, `Tests that ${one.tests}. `, !is_passing(one) && one.detail));
+        el("span.detail", null, `Tests that ${one.tests}.`),
+        !is_passing(one) && el("span.detail.result", null, one.detail));
 }
 
 const is_passing = probe => probe.status === "ok" && !probe.warning;
@@ -257,7 +258,7 @@ export function render_group_page(known) {
         notes,
         render_current_wait(group),
         render_planned_drill(group, me),
-        !move?.ended && render_move(move),
+        group.move && !move?.ended && render_move(move),
         is_critical(group) && render_resources(group),
         el("section.servers", { "data-key": "servers" }, el("h2.unseen", null, "Servers"), group.nodes.map(node => render_node(group, node, me, lost))),
         render_recent_incidents(group.name),

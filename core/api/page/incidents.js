@@ -9,6 +9,7 @@ const DAYS = 30;
 const ROWS_OF_GROUP = 4; // more would not fit on a laptop's screen
 const ROWS_MAX = 500;
 const REFRESH_MS = 60000;
+const GAP_MS = 3000; // between requests: events come in bursts, and the journal is busy then
 const signs = { failure: "fail", risk: "warn", planned: "move" };
 
 // `group` is "" for all groups. `steps` has an entry for each open row: its path → { rows } or { error }.
@@ -32,15 +33,15 @@ async function load_steps(path) {
     }
 }
 
-// Makes the next load_incidents() send a request.
-export const invalidate_incidents = () => (shown.due = 0);
+// Makes load_incidents() send a request soon.
+export const invalidate_incidents = () => (shown.due = Math.min(shown.due, shown.requested + GAP_MS));
 
 // Loads the incidents of a group ("" for all) unless they are current, and then calls `draw`.
 export async function load_incidents(group, draw) {
     if (shown.group !== group) shown = { group, due: 0, steps: new Map() };
     const list = shown; // the user may open another page meanwhile
     if (list.busy || Date.now() < list.due) return;
-    Object.assign(list, { busy: true, due: Date.now() + REFRESH_MS });
+    Object.assign(list, { busy: true, requested: Date.now(), due: Date.now() + REFRESH_MS });
     try {
         const { incidents, availability, total } = await get_json(get_list_path(group), { since: get_period_start(), limit: ROWS_MAX });
         incidents.sort((a, b) => b.began_ms - a.began_ms);

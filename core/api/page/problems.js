@@ -7,6 +7,8 @@ const looks = { critical: "act", warning: "warn", advice: "idle" };
 // Sets a command at the end of the advice apart, so that one click selects it.
 function render_advice(advice) {
     const [, words, command] = advice.match(/^(.*?: )((?:baton|systemctl|journalctl) (?:(?!\. ).)*[^.])$/) ?? [];
+    if (command?.endsWith("--watch")) return null; // the page is live
+    if (/--(why|details)$/.test(command)) return words + "open “Details” below.";
     return command ? [words, el("code", null, command)] : advice;
 }
 
@@ -19,11 +21,9 @@ function render_problem({ code, subject, item, severity, cause, advice }) {
             advice && el("p.advice", null, render_advice(advice))));
 }
 
-// An outage quotes its cause, which can be a problem too, such as a pause.
-const repeats = (problem, earlier) => earlier.cause.includes(problem.cause) && earlier.advice.includes(problem.advice);
-
 // Renders problems in the given order, or nothing for an empty list. `key` identifies the block between renders.
 export function render_problems(problems, key) {
-    const distinct = problems.filter((problem, i) => !problems.slice(0, i).some(earlier => repeats(problem, earlier)));
+    // As in `baton status`, a cause that the worst problem has told is not repeated.
+    const distinct = problems.filter((problem, i) => i === 0 || !problems[0].cause.includes(problem.cause));
     return distinct.length > 0 && el("ul.problems", { "data-key": key, "aria-live": "polite" }, distinct.map(render_problem));
 }

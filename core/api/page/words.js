@@ -62,7 +62,7 @@ export function describe_history_row(row) {
     case "move-begin": return [of, `${row.from && row.from !== row.to ? `${row.from} → ${row.to}` : row.node}: ${row.text ?? ""}`, "move"];
     case "move-end": return [`${of} ended`, `${row.node}: ${row.text ?? ""}`, bad ? "fail" : "ok"];
     case "step-begin": return ["step", `${row.name} on ${row.node}${row.text ? `: ${row.text}` : ""}`, "idle"];
-    case "step-end": return ["step ended", `${row.name} on ${row.node}: ${row.outcome}${row.text ? `, ${row.text}` : ""}`,
+    case "step-end": return [row.name, `on ${row.node}: ${row.outcome}${row.text ? `, ${row.text}` : ""}`,
         bad ? "fail" : "ok"];
     case "grant": return ["grant", `${row.node} owns the group, epoch ${row.epoch}: ${row.text ?? ""}`, "baton"];
     case "drill": return [`drill ${row.name}`, row.text ?? "", { done: "ok", failed: "fail", began: "move" }[row.name] ?? "idle"];

@@ -345,6 +345,8 @@ await runTest("the reason for a blocked group and the advice come first, then th
     await page.locator("[data-key=waiting]").waitFor({ state: "detached" });
     await checkOrder(page, "verdict", "problems", "answers", "resources", "servers");
 });
+await runTest("the common cause of the block and the outage is shown once", async () =>
+    (await page.locator(".problem.act", { hasText: "server01 does not answer" }).count()) === 1);
 await runTest("the outage is an ongoing incident", async () => {
     await shows(page, ".incident.failure", "ongoing");
     await saveScreenshot(page, "outage");
@@ -371,7 +373,7 @@ await runTest("an outage that blocks nothing has a reason and advice, and hides 
     await shows(page, "[data-key=server02] .probe.fail", "it is not there");
     rmSync(nodes + "/server01.ok");
     try {
-        await shows(page, ".problem.act", /server01.*baton status files/);
+        await shows(page, ".problem.act", /server01.*No other server is ready.*open “Details”/);
         await shows(page, ".problem.warn", /server02.*Repair server02/);
         await saveScreenshot(page, "problems");
         await checkOrder(page, "verdict", "problems");
@@ -453,6 +455,10 @@ await runTest("fifty groups get a row each, the troubled ones first, below the p
 await runTest("the overview is filtered", async () => {
     await fresh.fill("[data-on=filter]", "down");
     await fresh.waitForFunction(() => document.querySelectorAll(".row").length === 1);
+});
+await runTest("the history of all groups names the group of each incident", async () => {
+    await fresh.click("nav >> text=History");
+    await shows(fresh, ".incident.failure .cause", /^files .*server01/);
 });
 await runTest("the whole page is smaller than 100 KB", () => bytes > 10000 && bytes < 100000);
 await runTest("the page makes no third-party request", () => origins.size === 1 && origins.has(new URL(address).origin));
