@@ -62,6 +62,40 @@ check "... the limits name UDP" has_said 'greeter.service fails on UDP port 2121
 check "... and a unit without a probe" has_said 'backend.service hangs'
 check "a companion can be declined" plans '"bt0"/> <unit name="nginx.service" port="8123"/>' --unit nginx --with none
 
+# A user poses as greeter.service on the port of nginx's backend: by the name of a control group, a process and a socket.
+lab_write server01 /opt/pose 755 <<'END'
+#!/usr/bin/python3
+import os, pathlib, signal, socket, sys
+pathlib.Path("/proc/self/comm").write_text(f"pid={sys.argv[1]},")
+tcp = socket.create_server(("127.0.0.2", 9000))
+unix = socket.create_server(f"/tmp/a\ntcp LISTEN 0 0 *:9000 pid={sys.argv[1]},", family=socket.AF_UNIX)
+if os.fork() == 0:
+    signal.pause()
+END
+# shellcheck disable=SC2016  # for the server's shell
+require "a user forges listeners" lab_on server01 sh -ec '
+    systemd-run --scope --unit poser sh -ec "$0" "$(systemctl show --value -p MainPID greeter)" >/dev/null 2>&1' '
+    for group in $(find /sys/fs/cgroup -name poser.scope); do
+        mkdir "$group/greeter.service"
+        echo $$ >"$group/greeter.service/cgroup.procs"
+    done
+    exec setpriv --reuid nobody /opt/pose "$0"'
+check "... which add no unit" plans '"bt0"/> <unit name="backend.service"/> <unit name="nginx.service"' --unit nginx
+lab_on server01 systemctl stop poser.scope
+
+# The name of this second backend is a part of the first one's.
+lab_write server02 /etc/nginx/second <<<'unix:/run/end.sock'
+for server in server01 server02; do
+    lab_write $server /etc/systemd/system/end.service <<'END'
+[Service]
+Type=forking
+ExecStart=python3 -c "import os, signal, socket as s; u = s.create_server('/run/end.sock', family=s.AF_UNIX); os.fork() or signal.pause()"
+END
+done
+lab_on server02 systemctl start end
+check "a backend on a Unix socket is proposed" plans '<unit name="backend.service"/> <unit name="end.service"/>' --unit nginx
+lab_on server02 systemctl stop end
+
 lab_on server01 sh -c 'systemctl start nginx; touch /run/backend/broken'
 check "a page that fails is not proposed" plans '503 on every page of nginx.service' --unit nginx
 check "... and is refused" plans 'the page http://shop.test:8123/ fails' --unit nginx --page http://shop.test:8123/

@@ -264,6 +264,7 @@ bool new_prompt_companions(struct wizard *wizard)
         list,
         list,
         set_companions};
+    json_t *proposed = json_object();
     const char *fact;
 
     for (int i = 0; i < wizard->n_servers; i++) {
@@ -271,12 +272,14 @@ bool new_prompt_companions(struct wizard *wizard)
 
         for (size_t j = 0; (fact = new_get_property(server, "companion", j)) != NULL; j++) {
             snprintf(name, sizeof name, "%.*s", (int)strcspn(fact, " "), fact);
-            if (strstr(list, name) == NULL && may_propose(wizard, name)) {
+            if (json_object_get(proposed, name) == NULL && may_propose(wizard, name)) {
+                json_object_set_new(proposed, name, json_true());
                 names_append(list, sizeof list, name);
                 fprintf(wizard->out, "On %s, %s.\n", server->name, fact);
             }
         }
     }
+    json_decref(proposed);
     if (list[0] == '\0' && question.given == NULL) {
         return true;
     }

@@ -8,36 +8,62 @@ set +f
 
 MAIL_PORTS='25 465 587 110 995 143 993'
 
-# True for the machine's own services, which Baton and the share depend on.
+# True for the machine's own services, which Baton and the share depend on, or which run any user's programs.
 is_infrastructure() {
     case $1 in
     ssh* | systemd-* | dbus* | user@* | rpc* | nfs* | baton*) return 0 ;;
+    cron.* | crond.* | atd.*) return 0 ;;
     *) return 1 ;;
     esac
+}
+
+# Prints "INODE KIND PORT" for each listening socket. Any user can put a forged line into the name of a process or of a
+# Unix socket. So ss prints no processes, and is asked again for each path.
+list_sockets() {
+    ss -Hlne --tcp --udp | while read -r protocol _ _ _ endpoint details; do
+        case $protocol:$endpoint in
+        tcp:127.* | 'tcp:[::1]'* | 'tcp:[::ffff:127.'*) kind=loopback ;;
+        udp:127.* | 'udp:[::1]'*) continue ;;
+        tcp:*) kind=listens ;;
+        *) kind=udp ;;
+        esac
+        inode=${details#*ino:}
+        printf '%s\n' "${inode%% *} $kind ${endpoint##*:}"
+    done
+    ss -Hln --unix | awk '$1 == "u_str" { print $5 }' | grep -Ex '/run/[[:alnum:]/._-]+' | grep -v '^/run/user/' |
+        while read -r path; do
+            ss -Hln --unix src "$path" | awk '{ print $6, "unix", $5 }'
+        done
+}
+
+# Prints "INODE UNIT" for the sockets of the system's services. Only the first unit in a control group counts: users and
+# containers name those below it.
+list_socket_owners() {
+    root_group=$(sed -n 's,/init\.scope$,,p' /proc/1/cgroup | tail -n 1) # begins with the hierarchy that systemd uses
+    {
+        grep -sHF "$root_group/" /proc/[0-9]*/cgroup
+        find /proc/[0-9]*/fd -lname 'socket:*' -printf '%h/%l\n' 2>/dev/null
+    } | awk -F/ -v root_length=${#root_group} '
+        $4 != "fd" {
+            unit = substr($0, index($0, ":") + root_length + 1)
+            sub(/^(\/[^\/]*\.slice)*\//, "", unit)
+            sub(/\/.*/, "", unit)
+            units[$3] = unit
+        }
+        $4 == "fd" && units[$3] ~ /\.service$/ {
+            gsub(/[^0-9]/, "", $5)
+            print $5, units[$3]
+        }'
 }
 
 # Prints "KIND UNIT PORT" for each listener, lowest port first. KIND is listens (TCP), loopback (TCP that other machines
 # can't reach), udp, or unix with a path instead of the port.
 list_listeners() {
-    ss -Hlnp --tcp --udp --unix | while read -r protocol _ _ _ endpoint users; do
-        case $protocol:$endpoint in
-        tcp:127.* | 'tcp:[::1]'* | 'tcp:[::ffff:127.'*) kind=loopback ;;
-        udp:127.* | 'udp:[::1]'*) continue ;;
-        tcp:*) kind=listens ;;
-        udp:*) kind=udp ;;
-        u_str:/*) kind=unix ;;
-        *) continue ;;
-        esac
-        pid=${users#*pid=}
-        pid=${pid%%,*}
-        if [ "$pid" != "${last_pid:-}" ]; then
-            unit=$(grep -so '[^/]*\.service' "/proc/$pid/cgroup" | tail -n 1)
-            last_pid=$pid
-        fi
-        if [ -n "$unit" ]; then
-            printf '%s\n' "$kind $unit ${endpoint##*:}"
-        fi
-    done | sort -k 3n | uniq
+    {
+        list_sockets
+        list_socket_owners
+    } | awk 'NF == 3 { kind[$1] = $2; port[$1] = $3 }
+        NF == 2 && ($1 in kind) { print kind[$1], $2, port[$1] }' | sort -k 3n | uniq
 }
 
 # True for a unit that only pulls in other units, as Debian's postgresql.service does.
