@@ -14,7 +14,7 @@ mask_names() {
                 done = done substr(text, 1, at - 1)
                 text = substr(text, at + length(name))
                 around = substr(done, length(done), 1) substr(text, 1, 1)
-                done = done (around ~ /[A-Za-z0-9]/ ? name : "<HOST>")
+                done = done (around ~ /[A-Za-z0-9_]/ ? name : "<HOST>")
             }
             return done text
         }

@@ -40,13 +40,13 @@ check "equal servers pass with their own names" not names '^(same-|mailboxes|rec
 check "a real recipient was tried" grep -q 'post@baton.test is accepted' "$LAB_DIR/preflight"
 
 lab_on server01 sh -ec "cd /etc/postfix
-    echo 'sales@baton.test post@baton.test' >>virtual; echo 'relay.test me:s3cret2' >logins; echo 'boss: post' >>aliases
+    echo 'sales@baton.test post@baton.test' >>virtual; echo 'relay.test me:s3cret2' >logins; echo 'server01_boss: post' >>aliases
     postmap virtual logins; postalias aliases; useradd carol
     echo 'bert:{PLAIN}s3cret' >>/etc/dovecot/users; echo b >/etc/site/key"
 set_postfix server02 mail_spool_directory=/var/mail
 preflight
-for text in 'sales@baton.test is only on server01' 'relay.test differs' 'boss is only' 'carol is only' 'bert is only' \
-    '/etc/site: key differs' 'mail_spool_directory differs' '^mailboxes: .*/var/mail'; do
+for text in 'sales@baton.test is only on server01' 'relay.test differs' 'server01_boss is only' 'carol is only' \
+    'bert is only' '/etc/site: key differs' 'mail_spool_directory differs' '^mailboxes: .*/var/mail'; do
     check "preflight says: $text" names "$text"
 done
 check "no secret is shown" not grep s3cret "$LAB_DIR/preflight"
