@@ -37,7 +37,8 @@ void new_print_dependence(const struct wizard *wizard)
     FILE *out = wizard->out;
 
     fprintf(
-        out, "From now on, %s needs %s for:\n", wizard->group,
+        out, "%s, %s needs %s for:\n",
+        new_is_smartermail(wizard) ? "Once its data is on the share" : "From now on", wizard->group,
         new_is_in_pool(wizard) ? "etcd and a member of the pool" : "batond on this machine");
     fprintf(out, "  - every failover, and every repair by Baton\n");
     if (wizard->shape == NEW_PROXY) {
