@@ -35,7 +35,7 @@ end
 -- forge the lease.
 local function test_protocol(lease, node, other)
     local grant = watcher.TRIAL_GRANT_MIN + random(watcher.TRIAL_GRANT_MIN)
-    local _, why, result = watcher.send_command(node, TIMEOUT, "arm", lease, grant)
+    local _, why, result = watcher.send_command(node, 2 * TIMEOUT, "arm", lease, grant)
     if not result.ok then
         return remote.to_outcome(result), why
     end

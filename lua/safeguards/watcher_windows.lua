@@ -18,7 +18,8 @@ local DISARM    = COMMON .. script_file "windows_watcher/disarm.ps1"
 local END_TRIAL = script_file "windows_watcher/end_trial.ps1"
 local REVOKE    = script_file "windows_watcher/revoke.ps1"
 
-local START_TIMEOUT, TRIAL_TIMEOUT = 12, 17 -- seconds for the scheduled task to start; below the request timeouts
+local START_TIMEOUT = 12 -- seconds for the scheduled task to start; below the timeout of the request
+local TRIAL_TIMEOUT = 35 -- likewise; a trial starts PowerShell twice in a row, while other checks load the server
 local NOT_AWAITED = "'stopped'" -- a dummy status script for a resource whose stop is not awaited
 
 -- Returns the lease's directory on the share. Windows accepts "/" as a separator.
