@@ -132,8 +132,8 @@ static void print_plan(const struct wizard *wizard)
     if (new_is_smartermail(wizard)) {
         fprintf(
             out, "  - if SmarterMail's data is not on the share yet, let its server start it at "
-                 "boot as\n"
-                 "    before, and guard nothing until the data is there; otherwise:\n");
+                 "boot,\n"
+                 "    and guard nothing until the data is there; otherwise:\n");
     }
     fprintf(out, "  - start batond, or reload it if it is running\n");
     server = wizard->owner != NULL ? wizard->owner : preferred;

@@ -412,7 +412,7 @@ bool new_needs_copy(const struct wizard *wizard);
 const char *new_choose_setup(const struct wizard *wizard);
 /* Returns true if a failed check must not be corrected before the data is on the share. */
 bool new_is_due_later(const struct wizard *wizard, const char *check, const char *node);
-/* If the group needs a setup, lets the server with the data start the service at boot as before. */
+/* If the group needs a setup, lets the server with the data start the service at boot. */
 bool new_restore_autostart(struct wizard *wizard);
 
 /* ---- new_nlb.c ---- */

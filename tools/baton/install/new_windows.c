@@ -172,8 +172,9 @@ bool new_is_due_later(const struct wizard *wizard, const char *check, const char
 bool new_restore_autostart(struct wizard *wizard)
 {
     struct new_server *server = wizard->owner != NULL ? wizard->owner : wizard->server;
+    bool is_in_use = server->enabled || server->runs;
 
-    if (!wizard->needs_setup || !server->enabled) {
+    if (!wizard->needs_setup || !is_in_use) {
         return true;
     }
     return new_control_service(wizard, server, "enable");
@@ -190,8 +191,8 @@ void new_suggest_setup(const struct wizard *wizard)
         wizard->out,
         "\n"
         "%s was written. SmarterMail does not use the share yet, so Baton does not guard it:\n"
-        "it starts at boot as before, and nothing moves. Until then, leave the clients' address\n"
-        "and the old server's NLB settings as they are.\n"
+        "the old server starts it at boot, and nothing moves. Until then, leave the\n"
+        "clients' address and the old server's NLB settings as they are.\n"
         "%s%s. Next:\n\n",
         wizard->file, mail != NULL ? "SmarterMail has mail in " : "SmarterMail has no domains",
         mail != NULL ? mail : "");
