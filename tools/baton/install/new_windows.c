@@ -200,7 +200,10 @@ void new_suggest_setup(const struct wizard *wizard)
         fprintf(
             wizard->out,
             "  baton %s %s%s\n\n"
-            "With --dry-run that command only prints what it would change.\n",
+            "With --dry-run that command only prints what it would change.\n"
+            "If clients already use the cluster's address: an NLB node with the initial state "
+            "Stopped\n"
+            "needs Start-NlbClusterNode after each reboot, until Baton guards the group.\n",
             command, wizard->group, config != NULL ? config : "");
     } else {
         fputs(
