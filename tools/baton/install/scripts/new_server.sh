@@ -6,7 +6,8 @@
 export LC_ALL=C
 set +f
 
-MAIL_PORTS='25 465 587 110 995 143 993'
+SMTP_PORTS='25 465 587'
+MAIL_PORTS="$SMTP_PORTS 110 995 143 993"
 
 # True for the machine's own services, which Baton and the share depend on, or which run any user's programs.
 is_infrastructure() {
@@ -164,7 +165,7 @@ print_companions() {
             continue
         elif is_in "$port" "$endpoints"; then
             reason="listens on $port, which the configuration of $1 names"
-        elif $serves_mail && [ "$kind" = listens ] && is_in "$port" "$MAIL_PORTS"; then
+        elif $receives_mail && [ "$kind" = listens ] && is_in "$port" "$MAIL_PORTS"; then
             reason="serves mail too, on port $port"
         elif is_in "$unit" "$siblings"; then
             reason="runs too, and is in the package of $1"
@@ -175,16 +176,16 @@ print_companions() {
     done
 }
 
-# Prints the lines of $listeners for the members of the unit $1, under its name. Sets $serves_mail.
+# Prints the lines of $listeners for the members of the unit $1, under its name. Sets $receives_mail.
 print_ports() {
-    serves_mail=false
+    receives_mail=false
     while read -r kind unit port; do
         if [ "$kind" = unix ] || ! is_in "$unit" "$seen"; then
             continue
         fi
         printf '%s\n' "$kind $1 $port"
-        if is_in "$port" "$MAIL_PORTS"; then
-            serves_mail=true
+        if is_in "$port" "$SMTP_PORTS"; then
+            receives_mail=true
         fi
     done <<END
 $listeners
