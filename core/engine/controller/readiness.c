@@ -71,7 +71,13 @@ static void store_result(
     struct readiness *readiness = entry->readiness;
     struct readiness_item before = entry->item, *item = &entry->item;
     int64_t now_ms = world_now_ms(readiness->setup.world);
+    bool has_failed = item->asked && item->outcome == GROUP_FAIL;
 
+    if (has_failed && outcome == GROUP_UNKNOWN) { /* A failure stands until the check passes. */
+        outcome = GROUP_FAIL;
+        detail = before.detail;
+        advice = before.advice;
+    }
     item->busy = false;
     server_release(&entry->turn);
     if (!item->asked || item->outcome != outcome) {

@@ -147,6 +147,19 @@ TEST(facts_come_from_the_callback)
     ck_assert_str_eq(find_item("drill", GROUP_NOBODY)->advice, "");
 }
 
+TEST(a_failure_outlasts_a_run_without_a_result)
+{
+    static const enum group_outcome outcomes[] = {GROUP_FAIL, GROUP_UNKNOWN, GROUP_OK};
+
+    create_readiness("checks = {}", true);
+    for (int i = 0; i < 3; i++) {
+        fact_outcome = outcomes[i];
+        readiness_run_check(readiness, 0);
+        fake_run_until_idle();
+    }
+    ck_assert_str_eq(results, "fence@0 fail, fence@0 fail, fence@0 ok");
+}
+
 TEST(check_that_times_out_is_unknown)
 {
     create_readiness(
