@@ -45,8 +45,8 @@ const struct command commands[] = {
      "  baton preflight mail --report report.txt\n"
      "  baton preflight --script baton-check.ps1\n"
      "  baton preflight --json | jq '.groups[].checks[] | select(.outcome != \"ok\")'\n"},
-    {"status", "[GROUP]", 0, 1, command_status,
-     "show where each group runs, and its problems", NULL,
+    {"status", "[GROUP]", 0, 1, command_status, "show where each group runs, and its problems",
+     NULL,
      "  baton status\n"
      "  baton status mail --watch\n"
      "  baton status mail --why\n"

@@ -280,9 +280,7 @@ TEST(timeline_shows_operator_commands_with_their_result)
                   "at(50, kill_daemon(), pause { reason = 'too late' }, kill_daemon()),");
     ck_assert_str_eq(
         format_timeline(30, 30),
-        "30.000 operator: operator: failback: refused: server01 is the preferred "
-        "healthy node and owns "
-        "the group already\n");
+        "30.000 operator: operator: failback: no change: server01 owns the group already\n");
     ck_assert_msg(
         strncmp(
             format_timeline(40, 40),
