@@ -312,6 +312,14 @@ static int64_t get_hold_ms(const struct group *g, bool is_blind)
     return group_is_busy(g) ? RESULT_MS : 0;
 }
 
+/* Returns true if neither an action of Baton nor a call for a person is still to come. */
+static bool awaits_person(const json_t *incident, const struct group *g)
+{
+    bool knows = is_deliberate(g) || json_int_at(incident, "told_urgency") > 0;
+
+    return knows && !group_is_busy(g);
+}
+
 void failure_update(
     json_t *incidents, const struct group *g, const json_t *status, bool is_blind, int64_t wall_ms)
 {
@@ -340,6 +348,7 @@ void failure_update(
     if (has_trouble || !is_over || group_is_busy(g)) {
         set_number(incident, "active_ms", wall_ms);
     }
+    set_flag(get_entry(incident, g->name), "stalled", has_trouble && awaits_person(incident, g));
     set_flag(get_entry(incident, g->name), "blind", is_blind);
     age_ms = get_age_ms(incident, "began_ms", wall_ms);
     if (age_ms < get_hold_ms(g, is_blind)) {

@@ -39,6 +39,15 @@ bool incident_has_group(const json_t *incidents, const char *group)
            incident_find(incidents, INCIDENT_PLANNED, group, NULL) != NULL;
 }
 
+bool incident_needs_update(const json_t *incidents, const char *group, int64_t wall_ms)
+{
+    const json_t *risk = incident_find(incidents, INCIDENT_RISK, group, NULL);
+    const json_t *now = json_object_get(get_entry(risk, group), "now");
+    bool is_stale = risk != NULL && get_age_ms(now, "wall_ms", wall_ms) >= INCIDENT_STALE_MS;
+
+    return is_stale || incident_has_group(incidents, group);
+}
+
 json_t *incident_join(
     json_t *incidents, enum incident_kind kind, const char *server, const char *group,
     const char *cause, int64_t wall_ms)
@@ -96,6 +105,7 @@ void incident_update(
         json_object_get(status, "problems"), "served", has_text(status, "serves", "yes"));
     size_t i;
 
+    set_number(now, "wall_ms", wall_ms);
     failure_update(incidents, g, status, in_pool && is_cut_off, wall_ms);
     risk_update(incidents, controller, status, wall_ms);
     if (controller_is_busy(controller)) {
@@ -205,6 +215,21 @@ void incident_remove_group(json_t *incidents, const char *group)
             get_entry(incident, group), "now",
             json_pack(
                 "{s:o}", "headline", json_sprintf("This batond no longer guards %s.", group)));
+    }
+}
+
+void incident_forget_statuses(json_t *incidents)
+{
+    json_t *incident, *unused;
+    const char *group;
+    size_t i;
+
+    json_array_foreach(incidents, i, incident)
+    {
+        json_object_foreach(json_object_get(incident, "groups"), group, unused)
+        {
+            incident_remove_group(incidents, group);
+        }
     }
 }
 

@@ -27,6 +27,8 @@ void incident_update(
 
 /* Notes in its incidents that this daemon no longer guards the group. They then end. */
 void incident_remove_group(json_t *incidents, const char *group);
+/* The same for all groups of saved incidents, until their next incident_update. */
+void incident_forget_statuses(json_t *incidents);
 
 /* Returns a new array with the group's part of its incidents, for its next controller. It leaves
  * out what changes every second. */
@@ -38,6 +40,10 @@ void incident_forget_group(json_t *incidents, const char *group);
 
 /* Returns true if the group has a failure, even a suspected one, or planned work. */
 bool incident_has_group(const json_t *incidents, const char *group);
+
+/* Returns true if incident_update must run for the group before incident_take_messages. After a
+ * step of the clock or a suspension, an old status would look like the end of its problems. */
+bool incident_needs_update(const json_t *incidents, const char *group, int64_t wall_ms);
 
 /* Returns a new array of the messages that are due, and removes the incidents that have ended. */
 json_t *incident_take_messages(json_t *incidents, int64_t wall_ms);

@@ -5,7 +5,7 @@
  *   active_ms             when the trouble was last seen
  *   announced             a message about it was sent
  *   groups                an entry for each group: its cause, actions and outage, and under "now"
- *                         its last status, as {"headline","problems","served"}
+ *                         its last status, as {"headline","problems","served","wall_ms"}
  *   problems              only of a risk; see risk.c
  */
 #ifndef BATON_API_NOTIFY_INTERNAL_H
@@ -18,6 +18,7 @@
 #include <string.h>
 
 #define INCIDENT_JOIN_MS  60000 /* later trouble of another group has another cause */
+#define INCIDENT_STALE_MS 5500  /* a status of this age has missed its regular update */
 #define INCIDENT_QUIET_MS 15000 /* without the trouble, before the message about its end */
 
 enum incident_kind {

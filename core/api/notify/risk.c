@@ -2,7 +2,7 @@
  * has an object for each, by code and item:
  *
  *   began_ms, seen_ms   when it was first and last in a list, or could not be checked
- *   groups              the set of groups that have listed it
+ *   groups              those that have listed it; false if only their outage holds up its end
  *   item, cause         from the list
  *   due                 it has lasted long enough for a message
  *   reported            a message has named it
@@ -13,6 +13,7 @@
 #include <stdio.h>
 
 #define DELAY_MS 30000 /* a quick reboot of a standby sends no message */
+#define AWAIT_MS 45000 /* for the next message of a failure that Baton does not work on */
 
 static const json_t *find_loss(const json_t *status, const char *server)
 {
@@ -51,7 +52,7 @@ static json_t *track_problem(json_t *incident, const char *key, const char *grou
         tracked = json_pack("{s:I,s:{}}", "began_ms", (json_int_t)wall_ms, "groups");
         json_object_set_new(problems, key, tracked);
     }
-    if (get_entry(tracked, group) == NULL &&
+    if (!json_is_true(get_entry(tracked, group)) &&
         get_age_ms(tracked, "began_ms", wall_ms) > INCIDENT_JOIN_MS) {
         set_number(tracked, "began_ms", wall_ms);
         set_flag(tracked, "reported", false);
@@ -62,17 +63,36 @@ static json_t *track_problem(json_t *incident, const char *key, const char *grou
     return tracked;
 }
 
+/* Returns true if a group of the failure stays in trouble, so that no message may follow soon. */
+static bool is_stalled(const json_t *failure)
+{
+    const char *group;
+    json_t *entry;
+
+    json_object_foreach(json_object_get(failure, "groups"), group, entry)
+    {
+        if (json_bool_at(entry, "stalled")) {
+            return json_bool_at(failure, "announced");
+        }
+    }
+    return false;
+}
+
 /* Returns true if the problem probably has the cause of a failure, whose next message lists it. */
 static bool awaits_failure(
     const json_t *incidents, const char *group, const char *server, const json_t *tracked)
 {
     const json_t *failure = incident_find(incidents, INCIDENT_FAILURE, group, NULL);
+    int64_t lasted_ms = get_age_ms(tracked, "began_ms", json_int_at(tracked, "seen_ms"));
 
     if (failure == NULL) {
         failure = incident_find(incidents, INCIDENT_FAILURE, NULL, server);
     }
     if (failure == NULL) {
         return incident_find(incidents, INCIDENT_SUSPECTED, group, NULL) != NULL;
+    }
+    if (is_stalled(failure) && lasted_ms >= AWAIT_MS) {
+        return false;
     }
     if (server[0] != '\0' && has_text(failure, "server", server)) {
         return true;
@@ -105,12 +125,14 @@ static void add_problem(
     if (json_bool_at(tracked, "reported")) {
         return;
     }
-    json_object_set_new(get_entry(incident, group), "cause", text_to_json(cause));
     json_object_set(tracked, "item", json_object_get(problem, "item"));
     json_object_set_new(tracked, "cause", text_to_json(cause));
     if (get_age_ms(tracked, "began_ms", wall_ms) >= DELAY_MS &&
         !awaits_failure(incidents, group, server, tracked)) {
         set_flag(tracked, "due", true);
+    }
+    if (json_bool_at(tracked, "due") || !json_bool_at(incident, "announced")) {
+        json_object_set_new(get_entry(incident, group), "cause", text_to_json(cause));
     }
 }
 
@@ -119,12 +141,12 @@ static bool is_checked(
     const struct controller *controller, const json_t *status, const char *server)
 {
     const struct readiness *checks = controller_readiness(controller);
+    bool is_as_wanted = has_text(status, "serves", "yes") || json_bool_at(status, "stopped");
 
     if (checks != NULL && readiness_summary(checks).asked < readiness_count(checks)) {
         return false;
     }
-    return has_text(status, "serves", "yes") && !controller_is_busy(controller) &&
-           find_loss(status, server) == NULL &&
+    return is_as_wanted && !controller_is_busy(controller) && find_loss(status, server) == NULL &&
            incident_find_problem(status, "checking", NULL) == NULL &&
            incident_find_problem(status, "maintenance", server) == NULL;
 }
@@ -167,6 +189,29 @@ static void keep_unchecked(
     }
 }
 
+/* No end is sent during an outage. A standby that is lost again after its return is still news. */
+static void note_returns(json_t *incidents, const json_t *status)
+{
+    const char *group = json_text_at(status, "name");
+    json_t *returned = json_pack("{s:b}", group, false), *server;
+    size_t i;
+
+    json_array_foreach(json_object_get(status, "ready"), i, server)
+    {
+        json_t *risk = incident_find(incidents, INCIDENT_RISK, group, json_string_value(server));
+        json_t *problems = json_object_get(risk, "problems");
+
+        if (find_loss(status, json_string_value(server)) != NULL) {
+            continue;
+        }
+        json_object_update_existing(
+            json_object_get(json_object_get(problems, "silent"), "groups"), returned);
+        json_object_update_existing(
+            json_object_get(json_object_get(problems, "unfit"), "groups"), returned);
+    }
+    json_decref(returned);
+}
+
 void risk_update(
     json_t *incidents, const struct controller *controller, const json_t *status, int64_t wall_ms)
 {
@@ -186,6 +231,9 @@ void risk_update(
         if (incident_get_kind(incident) == INCIDENT_RISK && get_entry(incident, group) != NULL) {
             keep_unchecked(incident, controller, status, wall_ms);
         }
+    }
+    if (!has_text(status, "serves", "yes")) {
+        note_returns(incidents, status);
     }
 }
 
@@ -221,7 +269,7 @@ const char *risk_take_phase(json_t *incident, int64_t wall_ms)
         if (!json_bool_at(tracked, "reported")) {
             is_due = is_due || json_bool_at(tracked, "due");
             is_settled = false;
-        } else if (get_age_ms(tracked, "seen_ms", wall_ms) >= 1000) {
+        } else if (get_age_ms(tracked, "seen_ms", wall_ms) >= INCIDENT_STALE_MS) {
             is_settled = false; /* It may be ending too. */
         }
     }

@@ -5,8 +5,6 @@
 #include "engine/controller/controller.h"
 
 #define LONG_WAIT_MS 2000 /* a cause mentions only waits at least this long */
-#define EXCUSED_MS                                                                                 \
-    45000 /* of a start or a doubt; leaves time to report an outage within a minute */
 
 /* Adds to the cause the most recent failed start of this outage, on any node. */
 static void add_last_failure(const json_t *group, struct problem *problem)
@@ -212,7 +210,7 @@ static bool find_planned_move(const json_t *group, json_t *problems)
     if (is_planned_move(move) && get_integer(group, "down_for_ms") < CONTROLLER_PLANNED_OUTAGE_MS) {
         APPEND(problem.effect, "is moving to %s", target);
         APPEND(problem.cause, "This is a planned move.");
-    } else if (is_ordered && get_integer(move, "for_ms") < EXCUSED_MS) {
+    } else if (is_ordered && get_integer(move, "for_ms") < CONTROLLER_EXCUSED_MS) {
         APPEND(problem.effect, "is %s on %s", starts ? "starting" : "restarting", target);
         APPEND(problem.cause, "This is planned (%s).", get_string(move, "why"));
     } else {
@@ -370,7 +368,7 @@ static void find_failure(const json_t *group, json_t *problems)
     };
     bool has_failed = find_item(group, "nodes", "state", "Active") == NULL ||
                       member_equals(group, "serves", "no") ||
-                      get_integer(group, "down_for_ms") >= EXCUSED_MS;
+                      get_integer(group, "down_for_ms") >= CONTROLLER_EXCUSED_MS;
     bool evicts_other = find_eviction(group, problems);
 
     if (!evicts_other && describe_recovery(group, &problem)) {

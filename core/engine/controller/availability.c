@@ -238,12 +238,17 @@ static void report_up(struct controller *c, int node)
     controller_emit(c, &record);
 }
 
-/* Returns true if an operator has stopped the service, or is starting or restarting it. */
-static bool is_down_on_purpose(const struct group *g)
+/* Returns true if an operator has stopped the service, or has just begun to start or restart it. */
+static bool is_down_on_purpose(const struct controller *c)
 {
-    return g->wanted == GROUP_WANT_STOPPED ||
-           (g->move.by_operator &&
-            (g->move.kind == GROUP_MOVE_START || g->move.kind == GROUP_MOVE_RESTORE));
+    const struct group *g = c->group;
+    bool starts = g->move.kind == GROUP_MOVE_START || g->move.kind == GROUP_MOVE_RESTORE;
+    bool is_recent = g->now_ms - c->availability.failed_ms < CONTROLLER_EXCUSED_MS;
+
+    if (g->wanted == GROUP_WANT_STOPPED) {
+        return true;
+    }
+    return starts && g->move.by_operator && is_recent;
 }
 
 void availability_update(struct controller *c)
@@ -265,7 +270,7 @@ void availability_update(struct controller *c)
         report_up(c, service.node);
     } else if (
         service.level >= SERVICE_UNREACHABLE && !a->down && g->phase == GROUP_RUNNING &&
-        !g->shadow && !is_down_on_purpose(g) &&
+        !g->shadow && !is_down_on_purpose(c) &&
         (!may_be_planned_outage(c) || g->now_ms - a->failed_ms >= CONTROLLER_PLANNED_OUTAGE_MS)) {
         a->down = true;
         send_event(c, GROUP_NOTICE_DOWN, a->server, service.why);

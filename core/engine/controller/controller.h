@@ -203,6 +203,8 @@ const struct policy *controller_policy(const struct controller *controller);
 
 /* An interruption that Baton has planned is reported as "down" only if it lasts this long. */
 #define CONTROLLER_PLANNED_OUTAGE_MS 10000
+/* An operator's start or restart is an outage after this time, and so is reported in a minute. */
+#define CONTROLLER_EXCUSED_MS 45000
 
 /* Availability of the service, ordered from best to worst. */
 enum controller_service_level {

@@ -47,8 +47,8 @@ struct notifier {
 static void save_state(const struct notifier *n)
 {
     json_t *state = json_pack(
-        "{s:O,s:O,s:O,s:O}", "incidents", n->incidents, "problems", n->problems, "queues",
-        n->queues, "undelivered", n->undelivered);
+        "{s:O,s:O,s:O,s:O,s:O}", "incidents", n->incidents, "problems", n->problems, "queues",
+        n->queues, "undelivered", n->undelivered, "errors", n->errors);
     char *draft = text_format_alloc("%s.new", n->file);
 
     if (json_dump_file(state, draft, 0) != 0 || rename(draft, n->file) != 0) {
@@ -241,7 +241,7 @@ static void advance(struct notifier *n)
             continue;
         }
         if (n->ticks == 0 || (n->ticks + (unsigned)i) % SCAN_TICKS == 0 ||
-            incident_has_group(n->incidents, name)) {
+            incident_needs_update(n->incidents, name, wall_ms)) {
             incident_update(
                 n->incidents, daemon->controller[i], daemon->world, n->pool_news != NULL);
         }
@@ -293,6 +293,20 @@ void notifier_remove_group(struct notifier *n, const char *group)
     }
 }
 
+/* A restart is no delivery. The saved times may be those of another boot. */
+static json_t *restore_errors(json_t *saved, int64_t now_ms)
+{
+    json_t *errors = json_object(), *error;
+    const char *key;
+
+    json_object_foreach(saved, key, error)
+    {
+        json_object_set_new(error, "since_ms", json_integer(now_ms));
+        json_object_set(errors, key, error);
+    }
+    return errors;
+}
+
 struct notifier *notifier_new(struct daemon *daemon)
 {
     struct notifier *n = calloc(1, sizeof *n);
@@ -307,11 +321,12 @@ struct notifier *notifier_new(struct daemon *daemon)
     n->incidents = json_is_array(incidents) ? json_incref(incidents) : json_array();
     n->problems = json_is_object(problems) ? json_incref(problems) : json_object();
     n->queues = json_is_object(queues) ? json_incref(queues) : json_object();
-    n->errors = json_object();
+    n->errors = restore_errors(json_object_get(state, "errors"), world_now_ms(daemon->world));
     n->undelivered = json_object();
     n->undelivered_since = json_object();
     json_object_update(n->undelivered, json_object_get(state, "undelivered"));
     json_decref(state);
+    incident_forget_statuses(n->incidents);
     if (daemon->presence != NULL) {
         json_array_clear(n->incidents); /* other members have continued them */
         n->pool_news =

@@ -11,15 +11,30 @@
 
 #define SUSPENDED_MS (UPTIME_SAVE_S * 1500) /* so long without an update, batond did not run */
 
+/* Returns true during the start that ends a stop. An outage from before the stop is not its own. */
+static bool is_starting(const struct daemon_group *group, const struct controller_service *service)
+{
+    enum group_move_kind move = controller_group(group->controller)->move.kind;
+    int64_t waited_ms =
+        world_now_ms(group->daemon->world) - controller_last_served_ms(group->controller);
+
+    if (group->span.state != SPAN_STOPPED || waited_ms >= CONTROLLER_EXCUSED_MS) {
+        return false;
+    }
+    if (move == GROUP_MOVE_NONE) {
+        return service->level != SERVICE_UP || controller_is_down(group->controller);
+    }
+    return move == GROUP_MOVE_START;
+}
+
 static enum span_state judge_state(
     const struct daemon_group *group, const struct controller_service *service)
 {
     const struct group *g = controller_group(group->controller);
-    bool is_starting = group->span.state == SPAN_STOPPED && g->move.kind == GROUP_MOVE_START;
     bool is_down_in_shadow =
         g->shadow && g->phase == GROUP_RUNNING && service->level >= SERVICE_UNREACHABLE;
 
-    if (g->wanted == GROUP_WANT_STOPPED || is_starting) {
+    if (g->wanted == GROUP_WANT_STOPPED || is_starting(group, service)) {
         return SPAN_STOPPED;
     }
     if (controller_is_down(group->controller) || is_down_in_shadow) {

@@ -24,6 +24,9 @@ expect_last() { # NAME ID FILTER: the newest row has this ID, and has ended
     expect "$1" ".total == $2 and (.incidents[] | select(.id == $2) | .ended_ms and $3)"
 }
 
+# shellcheck disable=SC2317 # called by wait_for
+has_undelivered() { run_baton check | grep -q 'could not be delivered'; }
+
 operate() { wait_for 20 run_baton "$@" >/dev/null || fail "baton $*: $(cat "$work/refused")"; }
 
 fresh_nodes
@@ -62,6 +65,26 @@ expect "a restart of batond is no incident" '.availability.up_ms > 900 and .tota
 curl -sS --unix-socket "$work/control.sock" "http://batond/v1/incidents?since=$killed_ms&until=$restarted_ms" |
     jq -e ".availability | .unknown_ms == $((restarted_ms - killed_ms)) and .percent == null" >/dev/null ||
     fail "the time without batond is not unknown"
+
+operate pause files
+rm "$work"/nodes/*.up
+expect "another outage begins" 'any(.incidents[]; .id == 10 and .outage_ms > 0)'
+operate stop files
+operate start files
+expect_last "a stop has ended it, so the start is no failure" 12 '.kind == "planned" and .outage_ms == 0'
+
+# A message that has reached only some of its recipients leaves an error, and an empty queue.
+stop_daemon
+sed -i 's|<baton>|&<notify mail="ops@example.com" server="127.0.0.1:1"/>|' "$work/baton.xml"
+start_daemon third.log
+operate pause files
+wait_for 30 has_undelivered || fail "undelivered mail is no problem"
+kill "$daemon"
+wait_for 20 gone || fail "batond does not end"
+jq '.queues = {}' "$work/state/messages.json" >"$work/messages.json"
+mv "$work/messages.json" "$work/state/"
+start_daemon fourth.log
+wait_for 4 has_undelivered || fail "a restart has ended the problem of undelivered mail"
 
 run_baton history | tee "$work/screen"
 run_baton history files 7

@@ -207,6 +207,11 @@ void replay_add_span(struct replay *r, const struct span *span)
     int64_t counted_ms = r->span.ended_ms; /* spans overlap after the clock was set back */
 
     r->now_ms = span->noticed_ms;
+    if (r->interrupted_ms != 0 && span->began_ms > counted_ms &&
+        json_int_at(r->service, "outage_ms") == 0) {
+        /* The controller ended after it had stopped the service. */
+        json_object_set_new(r->service, "outage_ms", json_null());
+    }
     r->interrupted_ms = 0;
     r->span = *span;
     r->span.began_ms = MAX(span->began_ms, counted_ms);

@@ -74,3 +74,13 @@ TEST(the_next_controller_reports_what_the_first_has_not)
     hand_over(1000);
     expect_message(second, 3000, "mail, web: a failure on server01");
 }
+
+TEST(a_status_from_before_a_restart_resolves_nothing)
+{
+    first = open_failure("server01", 0);
+    second = NULL;
+    expect_message(first, 3000, "mail, web: a failure on server01");
+    mark_served(first);
+    incident_forget_statuses(first);
+    expect_message(first, 60000, "mail, web: closed: a failure on server01");
+}

@@ -52,6 +52,20 @@ static const struct {
     {"at(60, crash 'server02'), at(150, maintenance('server02', { reason = 'repair' }))",
      {"* " RISK, "* " PLANNED}},
     {"at(60, lose_share()), at(130, restore_share())", {"* " FAILURE, "* " RESOLVED}},
+    {"at(60, crash 'server02'), at(151, jump_clock('controller', 60)), at(202, jump_clock('controller', -60))",
+     {"* " RISK}},
+    {"at(20, stop()), at(60, crash 'server02'), at(150, recover 'server02'), at(250, crash 'server02')",
+     {"* " PLANNED, "* " RISK, "1?? files: closed: *", "2?? " RISK}},
+    {"at(10, pause()), at(20, crash_service 'server01'), at(100, crash 'server02'),"
+     "at(200, recover 'server02'), at(300, crash 'server02')",
+     {"* " PLANNED, "* " FAILURE, "1?? " RISK, "3?? " RISK}},
+    {"at(60, crash 'server02'), at(200, recover 'server02')",
+     {"* " RISK, "* " RISK_END "Cause: server02 does not answer*"}},
+    {"at(60, slow_stop('server01', 80), restart())", {"* " FAILURE, "* " RESOLVED "Outage: about 1 min*"}},
+    {"at(60, crash_service 'server01', refuse_start 'server01'),"
+     "at(75, pause(), crash_service 'server02'), at(250, crash 'server01')",
+     {"* " FAILURE, "* " FAILURE, "* files: a failover is at risk because of server01*"}},
+    {"at(60, crash_loop 'server01', crash_loop 'server02')", {"* " FAILURE, "* ACTION NEEDED*"}},
     /* clang-format on */
 };
 
@@ -74,7 +88,8 @@ static json_t *collect_messages(struct run *run, json_t *incidents)
 
     for (int second = 1; second < END_S; second++) {
         ck_ok(run_advance(run, second * INT64_C(1000), &error));
-        if (second % 5 == 0 || incident_has_group(incidents, "files")) {
+        if (second % 5 == 0 ||
+            incident_needs_update(incidents, "files", world->ops->wall_ms(world))) {
             incident_update(incidents, run_get_controller(run), world, false);
         }
         messages = incident_take_messages(incidents, world->ops->wall_ms(world));

@@ -133,6 +133,20 @@ TEST(time_without_a_controller_is_unknown_even_in_an_outage)
     expect_times(availability, 1, 15);
 }
 
+TEST(a_move_that_loses_its_controller_has_an_unknown_outage)
+{
+    struct replay_record begin = make_record(50, GROUP_REC_MOVE_BEGIN, "b", "");
+
+    begin.move_kind = GROUP_MOVE_MANUAL;
+    add_span(SPAN_UP, 10, 48);
+    replay_add_record(replay, &begin);
+    add_record(50, GROUP_REC_STEP_BEGIN, "a", "stop postfix");
+    add_span(SPAN_UNKNOWN, 500, 502);
+    add_move(500, GROUP_MOVE_MANUAL, "a", "b", true);
+    add_span(SPAN_UP, 502, 510);
+    ck_assert(json_is_null(json_object_get(json_array_get(incidents, 0), "outage_ms")));
+}
+
 TEST(an_unproven_outage_is_unknown)
 {
     add_span(SPAN_UNREACHABLE, 10, 20);
