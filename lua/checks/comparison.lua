@@ -23,22 +23,35 @@ local function make_fetcher(script, ...)
         end
         local facts = { user = {}, group = {}, uses = {}, package = {}, program = {}, unit = {} }
         for kind, name, value in result.out:gmatch "(%l+) (%S+) ([^\n]+)" do
-            (facts[kind] or {})[kind == "uses" and name .. " " .. value or name] = value
+            if kind == "uses" then
+                facts.uses[name .. " " .. value] = value
+            elseif facts[kind] then
+                facts[kind][name] = value
+            end
         end
         return facts
     end
 end
 
+-- Returns the commands that give a user or group (`kind`) the ID `id`. `own_id` is nil if the account is missing.
+local function format_account_advice(kind, name, id, own_id)
+    local option = kind == "user" and "u" or "g"
+    if not own_id then
+        return ("%sadd -%s %s %s"):format(kind, option, id, name)
+    end
+    return ("%smod -%s %s %s, then correct the owner of what this lists: find / -xdev -%sid %s")
+        :format(kind, option, id, name, option, own_id)
+end
+
 local function compare_accounts(own, wanted, node, active)
     for _, kind in ipairs { "user", "group" } do
         for name, id in pairs(wanted[kind]) do
-            local own_id, option = own[kind][name], kind:sub(1, 1)
+            local own_id = own[kind][name]
             if wanted.uses[kind .. " " .. name] and own_id ~= id then
-                return ("the %s %s has ID %s on %s, but %s here, so the service could not use its data")
-                    :format(kind, name, id, active.name, own_id and "ID " .. own_id or "is missing"),
-                    ("on %s: %s%s -%s %s %s%s"):format(node.name, kind, own_id and "mod" or "add", option, id, name,
-                        own_id and (", then correct the owner of what this lists: find / -xdev -%sid %s")
-                            :format(option, own_id) or "")
+                local here = own_id and "ID " .. own_id or "is missing"
+                local problem = ("the %s %s has ID %s on %s, but %s here, so the service could not use its data")
+                    :format(kind, name, id, active.name, here)
+                return problem, ("on %s: %s"):format(node.name, format_account_advice(kind, name, id, own_id))
             end
         end
     end
@@ -47,7 +60,7 @@ end
 local function compare_software(own, wanted, node, active)
     local same_version = ("install the same version on %s and %s"):format(node.name, active.name)
     for name, version in pairs(wanted.package) do
-        if (own.package[name] or version) ~= version then
+        if own.package[name] and own.package[name] ~= version then
             return ("%s has version %s here, but %s on %s"):format(name, own.package[name], version, active.name),
                 same_version
         end
@@ -59,7 +72,7 @@ local function compare_software(own, wanted, node, active)
         end
     end
     for path, sum in pairs(wanted.program) do
-        if (own.program[path] or sum) ~= sum then
+        if own.program[path] and own.program[path] ~= sum then
             return ("the program %s differs from that on %s"):format(path, active.name), same_version
         end
     end
@@ -81,13 +94,16 @@ local function make_check(item, fetch, compare, find_active)
             return nil, why
         end
         local difference, advice = compare(own, wanted, node, active)
-        return not difference, difference or "as on " .. active.name, advice
+        if difference then
+            return false, difference, advice
+        end
+        return true, "as on " .. active.name
     end
     item.timeout = 120
     return check(item)
 end
 
--- Returns the units of the service. With a hot standby, no unit moves, and they are requirements.
+-- Returns the units of the service. With a hot standby no unit moves, so the required units are returned.
 local function list_units(resources)
     local units = {}
     local function add_unit(r)
@@ -133,12 +149,16 @@ function comparison.make_checks(resources, find_active)
     elseif not units[1] then
         return {}
     end
-    return {
+    local checks = {
         make_check({ name = "same-software", title = "version and unit files are as on the active node" },
             make_fetcher(SOFTWARE, table.unpack(units)), compare_software, find_active),
-        directories[1] and make_check({ name = "same-ids", title = "user and group IDs are as on the active node" },
-            make_fetcher(ACCOUNTS, table.concat(units, " "), table.unpack(directories)), compare_accounts, find_active),
     }
+    if directories[1] then
+        local item = { name = "same-ids", title = "user and group IDs are as on the active node" }
+        local fetch = make_fetcher(ACCOUNTS, table.concat(units, " "), table.unpack(directories))
+        table.insert(checks, make_check(item, fetch, compare_accounts, find_active))
+    end
+    return checks
 end
 
 return comparison

@@ -24,9 +24,11 @@ local TIMEOUT   = 25 -- seconds for one script
 ---@field names? string  a script that prints a server's own names, which may differ
 ---@field windows? string  a PowerShell script that gets the arguments, and prints only the topics
 
--- Returns the checksums by name at one level, or nil and the failed result.
+-- Returns checksums by name: of all topics, of the buckets of `topic`, or of the keys in `buckets`. Returns nil and the
+-- result if the script fails.
 local function fetch_sums(spec, node, own_names, topic, buckets)
-    local arguments, result = spec.arguments or {}
+    local arguments = spec.arguments or {}
+    local result
     if remote.is_windows(node) then
         result = require("powershell").run(node, { timeout = TIMEOUT }, spec.windows, table.unpack(arguments))
     else
@@ -56,8 +58,11 @@ end
 
 -- Returns the names and addresses that only one of the nodes has, the longest first; or nil and an error.
 local function fetch_own_names(spec, nodes)
+    if not spec.names then
+        return ""
+    end
     local found = { {}, {} }
-    for i, node in ipairs(spec.names and nodes or {}) do
+    for i, node in ipairs(nodes) do
         local result = node:exec { command = remote.shell(spec.names), timeout = TIMEOUT }
         if not result.ok then
             return nil, ("can't inspect %s: %s"):format(node.name, remote.format_error(result))
@@ -96,14 +101,18 @@ end
 -- Returns a text that names the different keys of a topic, or nil if they are not known.
 local function describe_keys(pair, topic)
     local own, wanted = fetch_details(pair, topic)
-    local buckets, texts = list_different(own, wanted, NAMED_MAX), {}
+    local buckets = list_different(own, wanted, NAMED_MAX)
+    local texts = {}
     if buckets[1] then
         own, wanted = fetch_details(pair, topic, table.concat(buckets, " "))
     end
     for i, key in ipairs(list_different(own, wanted, NAMED_MAX)) do
         texts[i] = describe_entry(pair, key, own, wanted)
     end
-    return texts[1] and ("%s: %s"):format(topic, table.concat(texts, ", "))
+    if #texts == 0 then
+        return nil
+    end
+    return ("%s: %s"):format(topic, table.concat(texts, ", "))
 end
 
 local function compare(spec, node, active)
@@ -122,7 +131,8 @@ local function compare(spec, node, active)
         end
     end
     local own, wanted = sums[1], sums[2]
-    local pair, texts = { spec = spec, node = node, active = active, own_names = own_names }, {}
+    local pair = { spec = spec, node = node, active = active, own_names = own_names }
+    local texts = {}
     for i, topic in ipairs(list_different(own, wanted, NAMED_MAX)) do
         local is_missing_file = topic:find "/" and not (own[topic] and wanted[topic])
         if not (is_missing_file or remote.is_windows(node)) then

@@ -5,6 +5,7 @@
 
 local mail_address = require "mail_address"
 local remote       = require "remote"
+local tables       = require "tables"
 
 local limits = {}
 
@@ -18,18 +19,24 @@ local function parse_address(text)
     elseif not text:match "^[%x:]*:[%x:]*$" then
         return nil
     end
-    local _, words = text:gsub("%x+", "")
-    for word in text:gsub("::", (":0"):rep(8 - words) .. ":"):gmatch "%x+" do
+    local _, word_count = text:gsub("%x+", "")
+    local expanded = text:gsub("::", (":0"):rep(8 - word_count) .. ":")
+    for word in expanded:gmatch "%x+" do
         local number = tonumber(word, 16)
-        bytes[#bytes + 1], bytes[#bytes + 2] = number >> 8, number & 255
+        table.insert(bytes, number >> 8)
+        table.insert(bytes, number & 255)
     end
     return #bytes == 16 and bytes or nil
 end
 
 local function is_in_network(address, network, bits)
+    if #address ~= #network then
+        return false
+    end
     for i = 1, #address do
-        local ignored = 8 - math.max(0, math.min(8, bits - 8 * (i - 1)))
-        if #address ~= #network or address[i] >> ignored ~= network[i] >> ignored then
+        local prefix_bits = math.max(0, math.min(8, bits - 8 * (i - 1)))
+        local host_bits = 8 - prefix_bits
+        if (address[i] >> host_bits) ~= (network[i] >> host_bits) then
             return false
         end
     end
@@ -41,7 +48,8 @@ end
 ---@param list string  such as "127.0.0.0/8 [::1]/128, 192.0.2.7"
 ---@return boolean? listed  nil: unknown, because the list has a host name, file or table that may cover the address
 function limits.is_in_networks(address, list)
-    local own, listed = parse_address(address), false
+    local own = parse_address(address)
+    local listed = false
     for entry in list:gsub("[%[%]]", ""):gmatch "[^%s,]+" do
         local text, bits = entry:match "^([^/]*)/?(%d*)$"
         local network = text and parse_address(text)
@@ -67,11 +75,15 @@ local UNITS = { [""] = 1, s = 1, m = 60, h = 3600, d = 86400, w = 604800 }
 local function read_postfix_settings(node)
     local command = { "sh", "-c", READ_SETTINGS, "sh", param.postfix_config or "/etc/postfix",
         "anvil_rate_time_unit", "smtpd_client_event_limit_exceptions", table.unpack(RATES) }
-    local result, found = remote.query_server(node, { command = command, timeout = 20 }), {}
+    local result = remote.query_server(node, { command = command, timeout = 20 })
+    if not result.ok then
+        return nil, result
+    end
+    local found = {}
     for name, value in result.out:gmatch "([%w_]+) = ([^\n]+)" do
         found[name] = value
     end
-    return result.ok and found or nil, result
+    return found
 end
 
 -- Returns a problem and advice if a Postfix rate limit is too low for `per_second` SMTP probes.
@@ -100,9 +112,11 @@ for jail in $(fail2ban-client status 2>/dev/null | sed -n 's/.*Jail list://p' | 
 done]]
 
 local function check_fail2ban(node, found, filter_text, victims)
-    local request = { command = remote.shell(READ_JAILS, filter_text), timeout = 30 }
-    local result = found.fail2ban and remote.query_server(node, request)
-    for jail, ignored in (result and result.out or ""):gmatch "jail (%S+)([^\n]*)" do
+    if not found.fail2ban then
+        return nil
+    end
+    local result = remote.query_server(node, { command = remote.shell(READ_JAILS, filter_text), timeout = 30 })
+    for jail, ignored in result.out:gmatch "jail (%S+)([^\n]*)" do
         if limits.is_in_networks(found.client, ignored) == false then
             return ("fail2ban's jail %s bans %s"):format(jail, victims),
                 ("on %s: add %s to ignoreip in /etc/fail2ban/jail.local, then fail2ban-client reload")
@@ -115,7 +129,12 @@ end
 local function is_rejected(node, p)
     local result = mail { proto = "smtp", host = node.address, port = p.port, tls = p.tls,
         recipient = mail_address.complete(p.recipient, node.address) }
-    return result.ok and result.out:find "^[45]" ~= nil and not result.out:find "^450 4%.2%." -- greylisting
+    if not result.ok then
+        return false
+    end
+    local is_error = result.out:find "^[45]" ~= nil
+    local is_greylisted = result.out:find "^450 4%.2%." ~= nil
+    return is_error and not is_greylisted
 end
 
 -- ---- The checks --------------------------------------------------------------------------------
@@ -143,7 +162,10 @@ local function make_mail_check(smtp_per_second, has_mailbox_probe, recipient_pro
             if may_be_banned and not problem and is_rejected(node, recipient_probe) then
                 problem, advice = check_fail2ban(node, found, "RCPT", "rejected senders, such as the SMTP probe")
             end
-            return not problem, problem or "neither Postfix nor fail2ban blocks the probes", advice
+            if problem then
+                return false, problem, advice
+            end
+            return true, "neither Postfix nor fail2ban blocks the probes"
         end,
     }
 end
@@ -161,9 +183,11 @@ end
 
 --- Returns the preflight checks of server limits that apply to the policy's probes.
 function limits.make_checks(spec)
-    local smtp_per_second, has_mailbox_probe, of_sshd, by_ssh = 0, false, nil, false
-    local recipient_probe
-    for name, made in pairs(type(spec.probes) == "table" and spec.probes or {}) do
+    local smtp_per_second = 0
+    local has_mailbox_probe = false
+    local recipient_probe, sshd_probe_name
+    local probes = type(spec.probes) == "table" and spec.probes or {}
+    for name, made in pairs(probes) do
         local kind = type(made) == "table" and made.kind
         if kind == "smtp" then
             smtp_per_second = smtp_per_second + 1 / (tonumber(made.every) or 2)
@@ -171,16 +195,19 @@ function limits.make_checks(spec)
                 recipient_probe = made
             end
         elseif kind == "tcp" and tostring(made.expect):match "^SSH" then
-            of_sshd = name
+            sshd_probe_name = name
+        elseif kind == "imap" or kind == "pop3" then
+            has_mailbox_probe = true
         end
-        has_mailbox_probe = has_mailbox_probe or kind == "imap" or kind == "pop3"
     end
-    for _, node in ipairs(group.nodes) do
-        by_ssh = by_ssh or node.transport == "ssh"
+    local list = {}
+    if sshd_probe_name then
+        table.insert(list, make_sshd_check(sshd_probe_name))
     end
-    local list = { of_sshd and make_sshd_check(of_sshd) }
-    if by_ssh and (smtp_per_second > 0 or has_mailbox_probe) then
-        list[#list + 1] = make_mail_check(smtp_per_second, has_mailbox_probe, recipient_probe)
+    local has_ssh_node = tables.find(group.nodes, function(node) return node.transport == "ssh" end)
+    local has_mail_probe = smtp_per_second > 0 or has_mailbox_probe
+    if has_ssh_node and has_mail_probe then
+        table.insert(list, make_mail_check(smtp_per_second, has_mailbox_probe, recipient_probe))
     end
     return list
 end

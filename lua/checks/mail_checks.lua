@@ -53,7 +53,7 @@ local function check_recipient(prefix, options, node)
         :format(node.name)
     if result.failed and (result.code or 0) >= 400 then
         return false, ("%s: %s"):format(recipient, result.detail), advice
-    elseif not result.ok then -- A cold standby does not answer. For other nodes, the probes report that.
+    elseif not result.ok then -- A cold standby does not answer. If another node does not, its SMTP probe fails.
         return true, "not tried: " .. result.detail
     elseif is_unknown_recipient(result.out) then
         return false, ("%s is refused: %s"):format(recipient, result.out), advice

@@ -29,9 +29,11 @@ local servers = {
     name = "servers", title = "there are two servers or more", on = "group",
     advice = 'add a second <node name="…" address="…" priority="2"> to the group',
     run = function()
-        local count = #group.nodes
-        return count >= 2, count == 1 and "one server: " .. format_node_names(group.nodes)
-            or ("%d servers: %s"):format(count, format_node_names(group.nodes))
+        local names = format_node_names(group.nodes)
+        if #group.nodes == 1 then
+            return false, "one server: " .. names
+        end
+        return true, ("%d servers: %s"):format(#group.nodes, names)
     end,
 }
 
@@ -65,7 +67,8 @@ local ADVICE = script_file "preflight/advice.sh"
 -- Returns advice with the command that sets the clock or installs a package on this node's system, or `fallback`.
 local function fetch_advice(node, subject, fallback)
     local result = node:exec { command = remote.shell(ADVICE, subject), timeout = 5 }
-    return ("on %s: %s"):format(node.name, result.ok and result.out:match "^[%w &-]+" or fallback)
+    local command = result.ok and result.out:match "^[%w &-]+"
+    return ("on %s: %s"):format(node.name, command or fallback)
 end
 
 local function format_clock_advice(node)
@@ -77,15 +80,21 @@ end
 
 -- Returns true if the daemon runs this probe, and it has passed the last time. A check need not repeat it then.
 local function is_passing(node, name)
-    return name ~= nil and node[name].ok and node[name].last == "ok" and node[name].value ~= remote.NO_SPACE
+    if not name then
+        return false
+    end
+    local state = node[name]
+    return state.ok and state.last == "ok" and state.value ~= remote.NO_SPACE
 end
 
 -- Returns the clock check. The limit is max_skew of the policy's clock probe, if there is one.
 local function make_clock_check(spec, tools)
-    local max_skew, probe_name = 2, nil
+    local max_skew = 2
+    local probe_name
     for name, item in pairs(spec.probes) do
         if type(item) == "table" and item.kind == "clock" then
-            max_skew, probe_name = item.max_skew or max_skew, name
+            max_skew = item.max_skew or max_skew
+            probe_name = name
         end
     end
     return {
@@ -95,7 +104,10 @@ local function make_clock_check(spec, tools)
                 return true, node[probe_name].detail
             end
             local ok, detail = tools.clock({ max_skew = max_skew, timeout = 20 }, node)
-            return ok, detail, ok == false and format_clock_advice(node) or nil
+            if ok == false then
+                return false, detail, format_clock_advice(node)
+            end
+            return ok, detail
         end,
     }
 end
@@ -107,14 +119,13 @@ local function format_share_advice(node, detail)
         return ("on %s: Test-Path '%s'; give the user= of <share> Modify on share and folder")
             :format(node.name, group.share)
     end
-    local mount = ("on %s: findmnt %s; if it is not there: mount %s"):format(node.name, group.share, group.share)
     if tostring(detail):find "Permission denied" then
         return ("let Baton's login on %s create files in %s; with root_squash, give the service's user a "
             .. "directory there"):format(node.name, group.share)
     elseif tostring(detail):find "No space" or tostring(detail):find "quota" then
         return "free some space on the share"
     end
-    return mount
+    return ("on %s: findmnt %s; if it is not there: mount %s"):format(node.name, group.share, group.share)
 end
 
 -- Returns the policy's probe of the group's share and its name, or nil.
@@ -142,22 +153,27 @@ local function make_share_check(spec, tools)
                 return true, group.share
             end
             local ok, detail = tools.run_probe(share_test, node)
-            return ok, ok and group.share or detail, ok == false and format_share_advice(node, detail) or nil
+            if ok then
+                return true, group.share
+            elseif ok == false then
+                return false, detail, format_share_advice(node, detail)
+            end
+            return nil, detail
         end,
     }
 end
 
 -- Scripts to create, find and remove a test file on the share; $1 is the share and $2 a number. The file is a
 -- directory, because mkdir and rmdir follow no link that another user of the share may have put there.
-local function on_share(line, otherwise)
+local function make_token_script(command, failure_code)
     return ([[%s
 token=$2
 run() { $as %s "$place/.baton-token-$token"; }
-try_on_share "$1" run || exit %d]]):format(script_file "linux/share_users.sh", line, otherwise)
+try_on_share "$1" run || exit %d]]):format(script_file "linux/share_users.sh", command, failure_code)
 end
-local PUT = on_share("mkdir --", 1)
-local GET = on_share("test -d", 3)
-local DROP = on_share("rmdir --", 1)
+local PUT = make_token_script("mkdir --", 1)
+local GET = make_token_script("test -d", 3)
+local DROP = make_token_script("rmdir --", 1)
 
 local WIN_PATH = [[
 $share = $args[0]
@@ -219,7 +235,10 @@ local same_share = {
         if not removed.ok then
             detail = ("%s; can't remove .baton-token-%s: %s"):format(detail, token, remote.format_error(removed))
         end
-        return ok, detail, ok ~= true and advice or nil
+        if ok then
+            return true, detail
+        end
+        return ok, detail, advice
     end,
 }
 
@@ -229,8 +248,11 @@ local delegations = {
     run = function()
         local result = remote.query_server(group.nodes[1],
             { command = remote.shell('findmnt -n -o FSTYPE -T "$1/."', group.share), timeout = 20 })
-        return true, result.out:find "nfs4" and "NFS 4: a dead server's delegations can block the standby for 90 s. On "
-            .. "a Linux file server, set fs.leases-enable=0; see baton-fencing(7)" or "the share is not on NFS 4"
+        if not result.out:find "nfs4" then
+            return true, "the share is not on NFS 4"
+        end
+        return true, "NFS 4: a dead server's delegations can block the standby for 90 s. On "
+            .. "a Linux file server, set fs.leases-enable=0; see baton-fencing(7)"
     end,
 }
 
@@ -239,10 +261,10 @@ local delegations = {
 local addresses = {
     name = "addresses", title = "the clients' address is not a server's own address", on = "group",
     run = function()
-        -- A group may have no floating address if its policy redirects clients by other means, such as DNS.
-        local owner, floating = {}, nil
-        for _, one in ipairs(group.addresses) do
-            owner[one.ip], floating = "the floating address", floating and floating .. ", " .. one.ip or one.ip
+        local floating = tables.list_field(group.addresses, "ip")
+        local owner = {}
+        for _, ip in ipairs(floating) do
+            owner[ip] = "the floating address"
         end
         for _, node in ipairs(group.nodes) do
             if owner[node.address] then
@@ -252,8 +274,10 @@ local addresses = {
             end
             owner[node.address] = node.name
         end
-        return true, floating and ("%s, and %d server addresses"):format(floating, #group.nodes)
-            or "no floating address is configured"
+        if #floating == 0 then -- The policy may redirect clients by other means, such as DNS.
+            return true, "no floating address is configured"
+        end
+        return true, ("%s, and %d server addresses"):format(table.concat(floating, ", "), #group.nodes)
     end,
 }
 
@@ -275,8 +299,10 @@ local announced = {
                 local result = remote.query_server(node, { command = remote.shell(ANNOUNCER, tool), timeout = 20 })
                 local ok, detail = remote.to_yes_no(result,
                     NO, { yes = "", no = ("neither perl nor %s is installed"):format(tool) })
-                if not ok then
-                    return ok, detail, ok == false and fetch_advice(node, "perl", "install perl") or nil
+                if ok == false then
+                    return false, detail, fetch_advice(node, "perl", "install perl")
+                elseif ok == nil then
+                    return nil, detail
                 end
                 checked[tool] = true
             end
@@ -287,7 +313,16 @@ local announced = {
 
 local function parse_ipv4(ip)
     local a, b, c, d = ip:match "^(%d+)%.(%d+)%.(%d+)%.(%d+)$"
-    return a and tonumber(a) << 24 | tonumber(b) << 16 | tonumber(c) << 8 | tonumber(d)
+    if not a then
+        return nil
+    end
+    return tonumber(a) << 24 | tonumber(b) << 16 | tonumber(c) << 8 | tonumber(d)
+end
+
+-- Returns true if two IPv4 addresses, given as numbers, agree in their first `length` bits.
+local function have_same_prefix(one, other, length)
+    local host_bits = 32 - length
+    return (one >> host_bits) == (other >> host_bits)
 end
 
 local function parse_addresses(text)
@@ -302,18 +337,21 @@ end
 -- Returns the problem and the advice if the address `floating` would be the source in the network of another
 -- address on its interface. Linux takes the source from the narrowest network, and there from the first address.
 local function find_source_problem(node, floating, listing)
-    local length, number = tonumber(floating.cidr:match "/(%d+)" or 32), parse_ipv4(floating.ip)
+    local length = tonumber(floating.cidr:match "/(%d+)" or 32)
+    local number = parse_ipv4(floating.ip)
     local is_first = false
     for _, other in ipairs(listing) do
-        local ip, own_length, differing_bits = other.ip, other.length, other.number ~ number
-        local overlaps = other.interface == floating.interface and length < 32 and own_length < 32
-            and differing_bits >> 32 - math.min(length, own_length) == 0
+        local ip = other.ip
+        local are_networks = length < 32 and other.length < 32
+        local overlaps = other.interface == floating.interface and are_networks
+            and have_same_prefix(number, other.number, math.min(length, other.length))
         if ip == floating.ip then
             is_first = overlaps and not other.is_secondary
-        elseif overlaps and length ~= own_length then
-            return ("%s overlaps the network of %s/%d"):format(floating.cidr, ip, own_length),
-                ('write ip="%s/%d" in <address>')
-                    :format(floating.ip, differing_bits >> 32 - own_length == 0 and own_length or 32)
+        elseif overlaps and length ~= other.length then
+            local is_inside = have_same_prefix(number, other.number, other.length)
+            local advised_length = is_inside and other.length or 32
+            return ("%s overlaps the network of %s/%d"):format(floating.cidr, ip, other.length),
+                ('write ip="%s/%d" in <address>'):format(floating.ip, advised_length)
         elseif overlaps and is_first and ip == node.address then
             return ("%s was added before %s"):format(floating.ip, ip), "move the group away and back: baton failover"
         end
@@ -354,8 +392,9 @@ local can_take = {
     name = "all-addresses", title = "the server can take each of the clients' addresses",
     run = function(node)
         for _, one in ipairs(group.addresses) do
+            local ip_version = one.ip:find ":" and 6 or 4
             local result = remote.query_server(node,
-                { command = { "sh", "-c", CAN_TAKE, "sh", one.interface, one.ip:find ":" and 6 or 4 }, timeout = 20 })
+                { command = { "sh", "-c", CAN_TAKE, "sh", one.interface, ip_version }, timeout = 20 })
             if result.failed and result.code == 3 then
                 return false, ("there is no interface %s for %s"):format(one.interface, one.ip),
                     ("on %s: ip link; correct interface= of <address>"):format(node.name)
@@ -383,49 +422,65 @@ end
 local UNIT_STATE = unit_scripts.READ_SERVICE
 local ESCAPES    = UNIT_STATE .. script_file "preflight/escapes.sh"
 
--- Makes a check of the units repeat its last pass while they are unchanged. Returns the check, or nil if there is none.
+-- Wraps a check so that it returns its last pass again while the units are unchanged. Returns the check.
 local function remember_pass(list, item)
-    if not item then
-        return nil
-    end
-    local run, passes = item.run, {}
+    local run = item.run
+    local passes = {}
     function item.run(node)
         if passes[node] and list:are_units_unchanged(node, passes[node].at) then
             return true, passes[node].detail
         end
-        local began, ok, detail, advice = now(), run(node)
-        passes[node] = ok == true and { at = began, detail = detail }
+        local began = now()
+        local ok, detail, advice = run(node)
+        if ok == true then
+            passes[node] = { at = began, detail = detail }
+        else
+            passes[node] = nil
+        end
         return ok, detail, advice
     end
     return item
 end
 
 -- Returns a check that the systemd units start no processes outside their cgroups, which a stop would leave running.
+-- Returns nil if the group has no units.
 local function make_cgroup_check(spec)
     local units, required, owner_of_port = {}, {}, {}
     for _, r in pairs(spec.resources.required or {}) do
-        required[#required + 1], owner_of_port[r.port or 0] = r.unit, r.name
+        if r.unit then
+            table.insert(required, r.unit)
+        end
+        if r.port then
+            owner_of_port[r.port] = r.name
+        end
     end
     for _, r in ipairs(spec.resources) do
-        units[#units + 1] = r.kind == "unit" and r or nil
+        if r.kind == "unit" then
+            table.insert(units, r)
+        end
     end
-    return #units > 0 and check {
+    if #units == 0 then
+        return nil
+    end
+    return check {
         name = "complete-stop", title = "a stop ends all processes that the units start",
         run = function(node)
             for _, r in ipairs(units) do
-                if owner_of_port[r.port] and not r.shared_port then
+                local has_own_port = r.port and not r.shared_port
+                if has_own_port and owner_of_port[r.port] then
                     return false, ("the requirement %s has port %d too, so Baton can't see %s running outside systemd")
                         :format(owner_of_port[r.port], r.port, r.name),
                         'use different ports, or accept that with shared-port="true"'
                 end
 
                 local result = node:exec { timeout = 20,
-                    command = remote.shell(ESCAPES, r.unit, r.port and not r.shared_port and "port" or "",
+                    command = remote.shell(ESCAPES, r.unit, has_own_port and "port" or "",
                         table.concat(list_systemd_units(spec), " "), table.concat(required, " ")) }
                 if not result.ok then
                     return remote.to_unknown(result)
                 elseif result.out ~= "" then
-                    return false, result.out:match "^([^\n]*)\n?([^\n]*)"
+                    local problem, advice = result.out:match "^([^\n]*)\n?([^\n]*)"
+                    return false, problem, advice
                 end
             end
             return true
@@ -452,21 +507,38 @@ end
 -- Returns whether all services, and whether all addresses, run on the node; nil and an error if it does not answer.
 local function query_running(list, node)
     local statuses, why = fetch_status(list, node)
-    local running, has_exclusive = { service = true, address = true }, false
-    for i, r in ipairs(statuses and list or {}) do
-        local kind = r.address and "address" or "service"
-        running[kind] = running[kind] and (statuses[i].state == "running" or not r.exclusive)
-        has_exclusive = has_exclusive or kind == "service" and r.exclusive
+    if not statuses then
+        return nil, why
     end
-    running.service = running.service and (running.address or has_exclusive and list:has_data_writer())
-    return statuses and running, why
+    local running = { service = true, address = true }
+    local has_exclusive_service = false
+    for i, r in ipairs(list) do
+        local kind = r.address and "address" or "service"
+        if r.exclusive and statuses[i].state ~= "running" then
+            running[kind] = false
+        end
+        if r.exclusive and kind == "service" then
+            has_exclusive_service = true
+        end
+    end
+    if running.service and not running.address then -- Without its addresses, only a service that writes data counts.
+        running.service = has_exclusive_service and list:has_data_writer()
+    end
+    return running
 end
 
--- Returns the node that runs the service, or else the preferred one. Waits, unless the daemon knows it.
+-- Returns the node that runs the service, or else the preferred one. Waits, unless the daemon knows the active node.
 local function find_active_node(list)
-    return group.active_node
-        or tables.find(group.nodes, function(node) return (query_running(list, node) or {}).service end)
-        or group.nodes[1]
+    if group.active_node then
+        return group.active_node
+    end
+    for _, node in ipairs(group.nodes) do
+        local running = query_running(list, node)
+        if running and running.service then
+            return node
+        end
+    end
+    return group.nodes[1]
 end
 
 -- Returns true if preflight should run the probe. It skips probes that have their own check, and those with side
@@ -474,14 +546,20 @@ end
 local function should_run_probe(list, name, p, running)
     local is_group_share = p.kind == "share" and not p.path
     local has_own_check = p.kind == "clock" or is_group_share
-    local has_side_effect = p.role == "announce" or (list.fence_probes or {})[name]
+    local is_fence_probe = list.fence_probes and list.fence_probes[name]
+    local has_side_effect = p.role == "announce" or is_fence_probe
     if p.kind == "alert" or has_own_check or has_side_effect then
         return false
+    elseif p.on == "others" then
+        return not running.service
     elseif p.on ~= "active" then
-        return p.on ~= "others" or not running.service
+        return true
     end
     local needs_address = p.via == "floating" or p.kind == "address" or p.role == "address"
-    return running.service and (running.address or not needs_address)
+    if needs_address and not running.address then
+        return false
+    end
+    return running.service
 end
 
 -- Runs a probe as the daemon does: with its timeout, and failing only after several consecutive failures.
@@ -500,7 +578,7 @@ local function run_probe(list, p, node)
             break
         end
     end
-    return { passed, detail }
+    return { passed = passed, detail = detail }
 end
 
 -- Returns true for probes that the daemon ignores if they have never passed. For example, many networks drop pings.
@@ -509,8 +587,13 @@ local function is_optional_probe(list, name)
     return p.warn_only or tables.contains({ "heartbeat", "clients", "gateway", "uplink" }, p.role)
 end
 
+-- Runs the named probes, four at a time. Returns their results by name.
 local function run_probes(list, node, names)
-    local results, workers, taken = {}, {}, 0
+    if #names == 0 then
+        return {}
+    end
+    local results, workers = {}, {}
+    local taken = 0
     for i = 1, math.min(#names, 4) do
         workers[i] = function()
             while names[taken + 1] do
@@ -529,31 +612,65 @@ local function check_probes(list, node)
     if not running then
         return nil, "can't get the status: " .. why
     end
-    local names, passed, failed, unknown, ignored = {}, {}, {}, {}, {}
+    local names = {}
     for name, p in pairs(list.probes) do
-        names[#names + 1] = should_run_probe(list, name, p, running) and name or nil
-    end
-    for name, result in pairs(names[1] and run_probes(list, node, names) or {}) do
-        local into = result[1] and passed or is_optional_probe(list, name) and ignored
-            or result[1] == false and failed or unknown
-        into[#into + 1] = result[1] and name or ("%s: %s"):format(name, result[2] or "no reason is given")
-    end
-    if failed[1] or unknown[1] then
-        local advice = "if the service has finished starting and works, the probe is wrong: correct its port, path or "
-            .. "host in the configuration"
-        if failed[1] then
-            return false, table.concat(failed, "; "), advice
+        if should_run_probe(list, name, p, running) then
+            table.insert(names, name)
         end
+    end
+
+    local passed, failed, unknown, ignored = {}, {}, {}, {}
+    for name, result in pairs(run_probes(list, node, names)) do
+        local problem = ("%s: %s"):format(name, result.detail or "no reason is given")
+        if result.passed then
+            table.insert(passed, name)
+        elseif is_optional_probe(list, name) then
+            table.insert(ignored, problem)
+        elseif result.passed == false then
+            table.insert(failed, problem)
+        else
+            table.insert(unknown, problem)
+        end
+    end
+    local advice = "if the service has finished starting and works, the probe is wrong: correct its port, path or "
+        .. "host in the configuration"
+    if #failed > 0 then
+        return false, table.concat(failed, "; "), advice
+    elseif #unknown > 0 then
         return nil, table.concat(unknown, "; "), advice
     end
-    return true, (passed[1] and table.concat(passed, ", ") or "none")
-        .. (ignored[1] and "; optional probes that did not pass: " .. table.concat(ignored, "; ") or "")
-        .. (running.service and "" or "; the service does not run here, so its probes were not tried")
+
+    local detail = #passed > 0 and table.concat(passed, ", ") or "none"
+    if #ignored > 0 then
+        detail = detail .. "; optional probes that did not pass: " .. table.concat(ignored, "; ")
+    end
+    if not running.service then
+        detail = detail .. "; the service does not run here, so its probes were not tried"
+    end
+    return true, detail
 end
 
 local function make_probes_check(list)
     return { name = "probes", title = "the daemon's probes pass", timeout = 240, preflight_only = true,
         run = function(node) return check_probes(list, node) end }
+end
+
+-- Appends the resources' own checks to `list`, only the first of each name. Returns the set of their names.
+local function add_resource_checks(list, resources)
+    local names = {}
+    for _, r in ipairs(resources) do
+        local items = r.checks
+        if type(items) == "function" then
+            items = items(r, resources)
+        end
+        for _, item in ipairs(items or {}) do
+            if not names[item.name] then
+                table.insert(list, check(item))
+                names[item.name] = true
+            end
+        end
+    end
+    return names
 end
 
 --- Returns the built-in checks that apply to a policy.
@@ -564,12 +681,14 @@ function preflight.make_checks(spec, tools)
     assembled.find_active_node = function() return find_active_node(tools.list) end
     local has_ssh_node = tables.find(group.nodes, function(node) return node.transport == "ssh" end)
     local has_linux_node = tables.find(group.nodes, function(node) return not remote.is_windows(node) end)
-    local list = { check(servers), check(reached), check(make_clock_check(spec, tools)),
-        check(addresses) }
-    if not has_linux_node then -- The login checks come first: without a login all other results are unknown.
-        list[1], list[2] = list[2], list[1]
-        table.insert(list, 1, check(login))
+    local list
+    if has_linux_node then
+        list = { check(servers), check(reached) }
+    else -- The login checks come first: without a login all other results are unknown.
+        list = { check(login), check(reached), check(servers) }
     end
+    list[#list + 1] = check(make_clock_check(spec, tools))
+    list[#list + 1] = check(addresses)
     if group.floating and group.interface and has_ssh_node then
         list[#list + 1] = check(announced)
     end
@@ -582,17 +701,14 @@ function preflight.make_checks(spec, tools)
     for _, item in ipairs(limits.make_checks(spec)) do
         list[#list + 1] = check(item)
     end
-    local names = {}
-    for _, r in ipairs(spec.resources) do
-        for _, item in ipairs(type(r.checks) == "function" and r.checks(r, spec.resources) or r.checks or {}) do
-            list[#list + 1] = not names[item.name] and check(item) or nil
-            names[item.name] = true
-        end
-    end
+    local names = add_resource_checks(list, spec.resources)
     if has_linux_node and not names.autostart and tables.find(spec.resources, autostart.can_check) then
         list[#list + 1] = remember_pass(tools.list, autostart.make_check(spec.resources))
     end
-    list[#list + 1] = remember_pass(tools.list, make_cgroup_check(spec))
+    local cgroup_check = make_cgroup_check(spec)
+    if cgroup_check then
+        list[#list + 1] = remember_pass(tools.list, cgroup_check)
+    end
     list = tables.join(list, comparison.make_checks(spec.resources, assembled.find_active_node))
     local same_files = setting_values.values.same_files or {}
     if same_files[1] then
@@ -600,7 +716,9 @@ function preflight.make_checks(spec, tools)
     end
     if group.share and can_reach_share(spec) then
         list[#list + 1] = check(make_share_check(spec, tools))
-        list[#list + 1] = has_linux_node and check(delegations) or nil
+        if has_linux_node then
+            list[#list + 1] = check(delegations)
+        end
         if #group.nodes > 1 then
             list[#list + 1] = check(same_share)
         end

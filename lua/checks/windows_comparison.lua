@@ -14,12 +14,15 @@ local windows_comparison = {}
 ---@field key? string    is compared instead of `value`
 ---@field advice string
 
--- An account of the server itself is compared by its name. Any other has several names, so its SID is preferred.
+-- A local account is compared by its name. Any other account has several names, so its SID is preferred.
 local function describe_account(name, facts, advice)
     local domain, user = (facts.account or ""):lower():match "^(.*)\\(.*)$"
     local is_local = domain == "." or domain == (facts.computer or ""):lower()
-    return { what = "the account of " .. name, value = facts.account, advice = advice,
-        key = is_local and ".\\" .. user or facts.sid }
+    local key = facts.sid
+    if is_local then
+        key = ".\\" .. user
+    end
+    return { what = "the account of " .. name, value = facts.account, key = key, advice = advice }
 end
 
 local function get_pool_name(r)
@@ -30,26 +33,49 @@ end
 
 local function read_service_account(node, r)
     local facts, why = windows.read_service(node, r.name)
-    return facts and { describe_account(r.name, facts,
-        ("Services, %s, Log On: enter the same account. An update may have reset it"):format(r.name)) }, why
+    if not facts then
+        return nil, why
+    end
+    local advice = ("Services, %s, Log On: enter the same account. An update may have reset it"):format(r.name)
+    return { describe_account(r.name, facts, advice) }
 end
 
 local function read_pool_account(node, r)
     local facts, why = iis.read_pool(node, get_pool_name(r))
-    return facts and { describe_account("the " .. r.name, facts,
-        "IIS Manager, Application Pools, Advanced Settings, Identity: enter the same account") }, why
+    if not facts then
+        return nil, why
+    end
+    local advice = "IIS Manager, Application Pools, Advanced Settings, Identity: enter the same account"
+    return { describe_account("the " .. r.name, facts, advice) }
 end
 
 local function read_service_version(node, r)
     local facts, why = windows.read_service(node, r.name)
-    return facts and { { what = "the version of " .. r.name, value = facts.version or "unknown",
-        advice = "install the same version on all servers; a newer one may convert the shared files" } }, why
+    if not facts then
+        return nil, why
+    end
+    local advice = "install the same version on all servers; a newer one may convert the shared files"
+    return { { what = "the version of " .. r.name, value = facts.version or "unknown", advice = advice } }
 end
 
 local function read_service_settings(node, r)
     local facts, why = windows.read_service(node, r.name)
-    return facts and { { what = "the argument list of " .. r.name, value = facts.arguments or "empty",
-        advice = ('compare on both servers: sc.exe qc "%s"'):format(r.name) } }, why
+    if not facts then
+        return nil, why
+    end
+    local advice = ('compare on both servers: sc.exe qc "%s"'):format(r.name)
+    return { { what = "the argument list of " .. r.name, value = facts.arguments or "empty", advice = advice } }
+end
+
+-- A binding's IP address may differ between servers, so it is replaced by "*".
+local function describe_binding(binding, thumbprint)
+    local name = binding:gsub("^[^*].-:(%d+:[^:]*)$", "*:%1")
+    local value = "present without a certificate"
+    if thumbprint ~= "" then
+        value = "present with the certificate " .. thumbprint
+    end
+    return { what = "the IIS binding " .. name, value = value,
+        advice = "IIS Manager, Sites, Bindings: add the same binding, and import the same certificate" }
 end
 
 local function read_pool_settings(node, r)
@@ -58,28 +84,33 @@ local function read_pool_settings(node, r)
         return nil, why
     end
     local bindings, certificates = iis.list_bindings(node, get_pool_name(r))
+    if not bindings then
+        return nil, certificates -- the error message
+    end
     local list = { { what = "the runtime of the " .. r.name, value = facts.runtime,
         advice = "IIS Manager, Application Pools, Advanced Settings" } }
-    for _, binding in ipairs(bindings or {}) do
-        local thumbprint = certificates[binding]
-        list[#list + 1] = { what = ("the IIS binding %s"):format((binding:gsub("^[^*].-:(%d+:[^:]*)$", "*:%1"))),
-            value = thumbprint == "" and "present without a certificate"
-                or "present with the certificate " .. thumbprint,
-            advice = "IIS Manager, Sites, Bindings: add the same binding, and import the same certificate" }
+    for _, binding in ipairs(bindings) do
+        table.insert(list, describe_binding(binding, certificates[binding]))
     end
-    return bindings and list, certificates
+    return list
 end
 
--- Nodes with different settings never converge.
+-- An NLB cluster does not converge if its nodes have different settings.
 local function read_cluster_settings(node, r)
     local facts, why = nlb.read_settings(node, r.interface)
-    local rules, advice = {}, "Network Load Balancing Manager, Cluster Properties"
-    for i, rule in ipairs(facts and facts.rule or {}) do
+    if not facts then
+        return nil, why
+    end
+    local rules = {}
+    for i, rule in ipairs(facts.rule or {}) do
         rules[i] = table.concat(rule, " ")
     end
     table.sort(rules)
-    return facts and { { what = "the list of NLB port rules", value = table.concat(rules, ", "), advice = advice },
-        { what = "NLB's operation mode", value = facts.mode, advice = advice } }, why
+    local advice = "Network Load Balancing Manager, Cluster Properties"
+    return {
+        { what = "the list of NLB port rules", value = table.concat(rules, ", "), advice = advice },
+        { what = "NLB's operation mode", value = facts.mode, advice = advice },
+    }
 end
 
 local TOPICS = {
@@ -93,23 +124,34 @@ local TOPICS = {
 local function fetch_facts(topic, resources, node)
     local all = {}
     for _, r in ipairs(resources) do
-        local facts, why = (topic[r.kind] or function() return {} end)(node, r)
-        local missing = tables.find(facts or {}, function(fact) return not fact.value end)
-        if missing or not facts then
-            return nil, ("can't inspect %s: %s"):format(node.name,
-                missing and "Windows does not report " .. missing.what or why)
+        local read_facts = topic[r.kind]
+        if read_facts then
+            local facts, why = read_facts(node, r)
+            if not facts then
+                return nil, ("can't inspect %s: %s"):format(node.name, why)
+            end
+            local missing = tables.find(facts, function(fact) return not fact.value end)
+            if missing then
+                return nil, ("can't inspect %s: Windows does not report %s"):format(node.name, missing.what)
+            end
+            all = tables.join(all, facts)
         end
-        all = tables.join(all, facts)
     end
     return all
+end
+
+local function is_same_fact(one, other)
+    local has_same_key = one.key and one.key == other.key
+    return has_same_key or one.value:lower() == other.value:lower()
 end
 
 local function compare_facts(own, wanted, node, active)
     for _, fact in ipairs(wanted) do
         local found = tables.find(own, function(one) return one.what == fact.what end)
-        if not (found and (found.value:lower() == fact.value:lower() or found.key and found.key == fact.key)) then
-            return ("%s is %s here, but %s on %s"):format(fact.what, found and found.value or "missing", fact.value,
-                active.name), ("on %s: %s"):format(node.name, fact.advice)
+        if not found or not is_same_fact(found, fact) then
+            local here = found and found.value or "missing"
+            return ("%s is %s here, but %s on %s"):format(fact.what, here, fact.value, active.name),
+                ("on %s: %s"):format(node.name, fact.advice)
         end
     end
 end
@@ -120,9 +162,11 @@ end
 function windows_comparison.list_topics(resources)
     local list = {}
     for _, topic in ipairs(TOPICS) do
-        list[#list + 1] = tables.find(resources, function(r) return type(topic[r.kind]) == "function" end)
-            and { name = topic.name, title = topic.title, compare = compare_facts,
-                fetch = function(node) return fetch_facts(topic, resources, node) end } or nil
+        local applies = tables.find(resources, function(r) return type(topic[r.kind]) == "function" end)
+        if applies then
+            table.insert(list, { name = topic.name, title = topic.title, compare = compare_facts,
+                fetch = function(node) return fetch_facts(topic, resources, node) end })
+        end
     end
     return list
 end

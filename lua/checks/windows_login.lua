@@ -5,10 +5,19 @@ local windows    = require "windows"
 
 local windows_login = {}
 
-local ENDPOINTS = { { 5985, "WinRM" }, { 5986, "WinRM in TLS" }, { 22, "ssh" } }
+local ENDPOINTS = {
+    { port = 5985, name = "WinRM" },
+    { port = 5986, name = "WinRM in TLS" },
+    { port = 22, name = "ssh" },
+}
 
 local function format_port_state(result)
-    return result.ok and "open" or result.refused and "closed" or "no answer"
+    if result.ok then
+        return "open"
+    elseif result.refused then
+        return "closed"
+    end
+    return "no answer"
 end
 
 -- Returns the PowerShell command that opens the port on the server.
@@ -20,8 +29,10 @@ local function format_port_advice(node, port, state)
             .. "Automatic -Status Running"
     elseif port == 5986 then
         return "winrm quickconfig -transport:https (or leave out ca=, fingerprint=, auth= and port= of its <winrm>)"
+    elseif port == 5985 then
+        return "Enable-PSRemoting -Force"
     end
-    return "Enable-PSRemoting -Force" .. (port ~= 5985 and " (and check port= of its <winrm>)" or "")
+    return "Enable-PSRemoting -Force (and check port= of its <winrm>)"
 end
 
 --- Tests the ports of WinRM and ssh on the node. Waits for the results.
@@ -30,28 +41,33 @@ end
 ---@return string detail  the state of each port
 ---@return string? advice
 function windows_login.check_ports(node)
-    local own, endpoints = windows.login_ports(node), { table.unpack(ENDPOINTS) }
-    if own[1] ~= 5985 and own[1] ~= 5986 and own[1] ~= 22 then
-        table.insert(endpoints, 1, { own[1], "configured port" })
+    local port, other_port = table.unpack(windows.login_ports(node))
+    local endpoints = { table.unpack(ENDPOINTS) }
+    if port ~= 5985 and port ~= 5986 and port ~= 22 then
+        table.insert(endpoints, 1, { port = port, name = "configured port" })
     end
     local states, tasks, words = {}, {}, {}
     for i, endpoint in ipairs(endpoints) do
         tasks[i] = function()
-            states[endpoint[1]] = format_port_state(tcp { host = node.address, port = endpoint[1], timeout = 3 })
+            states[endpoint.port] = format_port_state(tcp { host = node.address, port = endpoint.port, timeout = 3 })
         end
     end
     parallel(table.unpack(tasks))
     for i, endpoint in ipairs(endpoints) do
-        words[i] = ("%d (%s): %s"):format(endpoint[1], endpoint[2], states[endpoint[1]])
+        words[i] = ("%d (%s): %s"):format(endpoint.port, endpoint.name, states[endpoint.port])
     end
-    if states[own[1]] == "open" or states[own[2]] == "open" then
+    if states[port] == "open" or states[other_port] == "open" then
         return true, table.concat(words, ", ")
     end
     return false, table.concat(words, ", "),
-        ("on %s, in an elevated PowerShell: %s"):format(node.name, format_port_advice(node, own[1], states[own[1]]))
+        ("on %s, in an elevated PowerShell: %s"):format(node.name, format_port_advice(node, port, states[port]))
 end
 
 local ACCOUNT = script_file "windows/account.ps1"
+
+-- The exit codes of that script.
+local NOT_ADMINISTRATOR = 3
+local FILTERED_BY_UAC = 4
 
 local ACCOUNT_REFUSED = 401 -- WORLD_ACCOUNT_REFUSED of core/engine/world.h
 
@@ -68,12 +84,16 @@ function windows_login.check_login(node)
     local account, version = result.out:match "^([^\r\n]*)%s+([^\r\n]*)"
     if result.ok then
         return true, ("%s; as %s; PowerShell %s"):format(result.detail, account, version)
-    elseif result.failed and (result.code == 3 or result.code == 4) then
-        local add = "Add-LocalGroupMember -SID S-1-5-32-544 -Member " .. powershell.quote(account)
-        return false, account .. (result.code == 3 and " is not an administrator"
-                or " is not an administrator at a remote login: UAC filters local accounts"),
-            ("on %s, in an elevated PowerShell: %s"):format(node.name,
-                result.code == 3 and add or UAC_OFF .. "; if the account is not an administrator at all: " .. add)
+    end
+    local lacks_rights = result.code == NOT_ADMINISTRATOR or result.code == FILTERED_BY_UAC
+    if result.failed and lacks_rights then
+        local problem = account .. " is not an administrator"
+        local command = "Add-LocalGroupMember -SID S-1-5-32-544 -Member " .. powershell.quote(account)
+        if result.code == FILTERED_BY_UAC then
+            problem = problem .. " at a remote login: UAC filters local accounts"
+            command = UAC_OFF .. "; if the account is not an administrator at all: " .. command
+        end
+        return false, problem, ("on %s, in an elevated PowerShell: %s"):format(node.name, command)
     end
     -- WinRM usually refuses an account that UAC filters before any script runs.
     if result.unknown and result.code == ACCOUNT_REFUSED then
