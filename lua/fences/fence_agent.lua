@@ -27,8 +27,12 @@ end
 -- Returns the fence agent, its parameters and its secret for one node.
 local function read_settings(element, options, node)
     local settings, own = fence_levels.read_node_settings(element, node)
-    local agent, password = settings.agent or options.agent, settings.secret or options.secret
-    settings.agent, settings.secret, own.agent, own.secret = nil, nil, nil, nil
+    local agent = settings.agent or options.agent
+    local secret_name = settings.secret or options.secret
+    for _, name in ipairs { "agent", "secret" } do -- These two are not parameters of the fence agent.
+        settings[name] = nil
+        own[name] = nil
+    end
     if not agent then
         fence_levels.raise_xml_error(element, 'the attribute agent is missing; for example: agent="fence_virsh"')
     elseif not next(own) then -- Without per-node parameters, the agent would fence one machine for all nodes.
@@ -40,8 +44,11 @@ local function read_settings(element, options, node)
         validate_parameter(element, name, value)
         lines[#lines + 1] = ("%s=%s\n"):format(name, value)
     end
-    return { agent = agent, input = table.concat(lines),
-        secrets = password and { BATON_FENCE_SECRET = fence_levels.check_secret(element, password) } }
+    local target = { agent = agent, input = table.concat(lines) }
+    if secret_name then
+        target.secrets = { BATON_FENCE_SECRET = fence_levels.check_secret(element, secret_name) }
+    end
+    return target
 end
 
 function fence_agent.from_xml(element, list)
@@ -55,17 +62,19 @@ function fence_agent.from_xml(element, list)
             fence_levels.raise_xml_error(element, "%s and %s have the same parameters: correct one",
                 owners[key], node.name)
         end
-        targets[node], owners[key] = target, node.name
+        targets[node] = target
+        owners[key] = node.name
     end
     local name = (options.agent or "fence agent"):match "[^/]*$"
     local secret_parameter = options.secret_parameter or "password"
-    return power_switch.make_fence(element, list, power_switch.from_program(name, options.timeout or TIMEOUT,
-        function(node, verb)
-            local target = targets[node]
-            local parameter = target.secrets and secret_parameter or ""
-            return { command = { "sh", "-c", SCRIPT, "sh", target.agent, verb, parameter }, input = target.input,
-                secrets = target.secrets }
-        end))
+    local function make_power_request(node, verb)
+        local target = targets[node]
+        local parameter = target.secrets and secret_parameter or ""
+        return { command = { "sh", "-c", SCRIPT, "sh", target.agent, verb, parameter }, input = target.input,
+            secrets = target.secrets }
+    end
+    local switch = power_switch.from_program(name, options.timeout or TIMEOUT, make_power_request)
+    return power_switch.make_fence(element, list, switch)
 end
 
 return fence_agent

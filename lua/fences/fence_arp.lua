@@ -32,9 +32,8 @@ function fence_arp.from_xml(element, list)
         end
         return neighbours.confirm_silence(list, node)
     end
-    return { action { name = "ARP silence", deadline = neighbours.get_timeout(list),
-        run = await_silence },
-        checks = { neighbours.make_check(list) } }
+    local level = action { name = "ARP silence", deadline = neighbours.get_timeout(list), run = await_silence }
+    return { level, checks = { neighbours.make_check(list) } }
 end
 
 return fence_arp

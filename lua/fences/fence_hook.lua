@@ -12,10 +12,12 @@ local function make_status_check(element, level)
         advice = "correct the programs in fence-status.d; see baton-hooks(7)", per_server = true,
         run = function(node)
             local result = level.is_off(node)
-            if result.ok and power_switch.is_node_reachable(node) then
+            if not result.ok then
+                return true, "not reported as off: " .. result.detail
+            elseif power_switch.is_node_reachable(node) then
                 return false, "fence-status reports the server off, but it answers"
             end
-            return true, result.ok and "the server is off" or "not reported as off: " .. result.detail
+            return true, "the server is off"
         end }
 end
 

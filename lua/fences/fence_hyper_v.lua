@@ -11,7 +11,8 @@ local TIMEOUT = 60 -- seconds; the first request must log in and load the Hyper-
 
 -- Returns the host and the name of the node's virtual machine.
 local function read_machine(element, node)
-    local settings, first = fence_levels.read_node_settings(element, node), next(element.hosts)
+    local settings = fence_levels.read_node_settings(element, node)
+    local first = next(element.hosts)
     for name in pairs(settings) do
         if name ~= "host" and name ~= "vm" then
             fence_levels.raise_xml_error(element, '<set name=%q>: the name must be "host" or "vm"', name)
@@ -43,7 +44,8 @@ local function read_machines(element)
             fence_levels.raise_xml_error(element, "%s and %s are both the virtual machine %q on %s: correct one",
                 owners[key], node.name, name, host)
         end
-        vms[node.name], owners[key] = { host = host, name = name }, node.name
+        vms[node.name] = { host = host, name = name }
+        owners[key] = node.name
     end
     return vms
 end
@@ -55,8 +57,8 @@ function fence_hyper_v.from_xml(element, list)
         local vm = vms[node.name]
         return { host = vm.host, command = powershell.request(POWER, verb, vm.name).command }
     end
-    return power_switch.make_fence(element, list,
-        power_switch.from_program("Hyper-V", options.timeout or TIMEOUT, make_power_request))
+    local switch = power_switch.from_program("Hyper-V", options.timeout or TIMEOUT, make_power_request)
+    return power_switch.make_fence(element, list, switch)
 end
 
 return fence_hyper_v

@@ -9,9 +9,15 @@ local SCRIPT  = script_file "fence/ipmi.sh"
 local TIMEOUT = 20 -- seconds
 
 local function read_settings(element, options, node)
-    local target = { address = false, port = options.port or 623, user = options.user or false,
-        secret = options.secret or false, interface = options.interface or "lanplus" }
-    for name, value in pairs((fence_levels.read_node_settings(element, node))) do
+    local target = { -- The valid settings and their defaults. A setting that is still false needs a <set>.
+        address = false,
+        port = options.port or 623,
+        user = options.user or false,
+        secret = options.secret or false,
+        interface = options.interface or "lanplus",
+    }
+    local settings = fence_levels.read_node_settings(element, node)
+    for name, value in pairs(settings) do
         if target[name] == nil then
             fence_levels.raise_xml_error(element,
                 "there is no <set> %s; there are: address, interface, port, secret, user", name)
@@ -22,8 +28,10 @@ local function read_settings(element, options, node)
         fence_levels.raise_xml_error(element,
             'the management controller of %s is missing: add <set node="%s" name="address" '
             .. 'value="…"/>', node.name, node.name)
-    elseif not (target.user and target.secret) then
-        fence_levels.raise_xml_error(element, "the attribute %s is missing", target.user and "secret" or "user")
+    elseif not target.user then
+        fence_levels.raise_xml_error(element, "the attribute user is missing")
+    elseif not target.secret then
+        fence_levels.raise_xml_error(element, "the attribute secret is missing")
     end
     fence_levels.check_secret(element, target.secret)
     return target
@@ -40,14 +48,17 @@ function fence_ipmi.from_xml(element, list)
             fence_levels.raise_xml_error(element, "%s and %s have the same management controller, %s: correct one",
                 owners[key], node.name, key)
         end
-        targets[node], owners[key] = target, node.name
+        targets[node] = target
+        owners[key] = node.name
     end
-    return power_switch.make_fence(element, list, power_switch.from_program("IPMI", options.timeout or TIMEOUT,
-        function(node, verb)
-            local target = targets[node]
-            return { secrets = { IPMITOOL_PASSWORD = target.secret }, command = { "sh", "-c", SCRIPT, "sh", verb,
-                "-I", target.interface, "-H", target.address, "-p", tostring(target.port), "-U", target.user } }
-        end))
+    local function make_power_request(node, verb)
+        local target = targets[node]
+        local command = { "sh", "-c", SCRIPT, "sh", verb,
+            "-I", target.interface, "-H", target.address, "-p", tostring(target.port), "-U", target.user }
+        return { command = command, secrets = { IPMITOOL_PASSWORD = target.secret } }
+    end
+    local switch = power_switch.from_program("IPMI", options.timeout or TIMEOUT, make_power_request)
+    return power_switch.make_fence(element, list, switch)
 end
 
 return fence_ipmi

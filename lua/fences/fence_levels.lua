@@ -120,7 +120,10 @@ local function build_fence(element, list)
     if type(fence) ~= "table" then
         fence_levels.raise_xml_error(element, "from_xml of %s.lua must return action { … }", name)
     end
-    return getmetatable(fence) == "action" and { fence } or fence
+    if getmetatable(fence) == "action" then
+        return { fence }
+    end
+    return fence
 end
 
 --- Creates the fences of all <fence> elements, merged into one Fence. Raises an error if an element is invalid.

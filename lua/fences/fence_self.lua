@@ -7,7 +7,8 @@ local watcher      = require "watcher"
 
 local fence_self = {}
 
-local LEASE, LEASE_MIN, LEASE_MAX = 20, 5, 600 -- seconds
+local LEASE = 20 -- seconds, by default
+local LEASE_MIN, LEASE_MAX = 5, 600
 local TIMEOUT = 30 -- seconds for one preflight request
 local SMB_CACHE_TIME = 2 -- seconds; twice the default of actimeo in mount.cifs(8)
 
@@ -18,7 +19,10 @@ local function revoke_test_lease(other, lease, grant)
     if report or result.ok then
         report, why, result = watcher.send_command(other, TIMEOUT, "confirm", lease, grant + 1, grant)
     end
-    return report, why and ("%s can't revoke a self-fencing grant: %s"):format(other.name, why), result
+    if why then
+        why = ("%s can't revoke a self-fencing grant: %s"):format(other.name, why)
+    end
+    return report, why, result
 end
 
 -- The removal fails while an SMB client still has the grant's directory from before the revocation in its cache.
@@ -29,6 +33,11 @@ local function remove_test_lease(node, lease, grant)
         return watcher.send_command(node, TIMEOUT, "disarm", lease, grant)
     end
     return report, why
+end
+
+local function is_controller_address(ip)
+    local route = exec { command = { "ip", "route", "get", ip }, timeout = TIMEOUT }
+    return route.out:find "^local" ~= nil
 end
 
 -- Tests the self-fencing protocol with a dummy lease, which can't reset the node. The third result is true if users can
@@ -44,14 +53,16 @@ local function test_protocol(lease, node, other)
     local revoked
     revoked, why, result = revoke_test_lease(other, lease, grant)
     local report, failure = remove_test_lease(node, lease, grant)
-    if not revoked then
-        return remote.to_outcome(result) and false, why
+    if not revoked and result.unknown then
+        return nil, why
+    elseif not revoked then
+        return false, why
     elseif not report then
         return nil, failure
     elseif report.state ~= "revoked" then
         return false, ("the node can still renew a self-fencing grant that %s has revoked: the nodes use "
             .. "different copies of the share"):format(other.name)
-    elseif server and exec { command = { "ip", "route", "get", server }, timeout = TIMEOUT }.out:find "^local" then
+    elseif server and is_controller_address(server) then
         return false, "the share's file server is the controller's own machine"
     end
     return true, nil, is_forgeable
@@ -121,9 +132,14 @@ function fence_self.from_xml(element, list)
     list.self_fence = fence
     fence.level = action { name = "self-fencing", deadline = 2 * self_fence.get_expiry_seconds(fence) + 60,
         run = function(node) return fence:fence_node(node) end }
-    return { fence.level, checks = { make_check(fence) },
-        tasks = { watcher = make_lease_task("watcher", fence.update_arming, 40),
-            watcher_lease = make_lease_task("lease", fence.maintain_lease, fence.seconds) } }
+    return {
+        fence.level,
+        checks = { make_check(fence) },
+        tasks = {
+            watcher = make_lease_task("watcher", fence.update_arming, 40),
+            watcher_lease = make_lease_task("lease", fence.maintain_lease, fence.seconds),
+        },
+    }
 end
 
 return fence_self

@@ -26,7 +26,10 @@ local function are_addresses_unreachable(list)
     local function queue_request(request, fields)
         local i = #jobs + 1
         fields.timeout = SILENT_TIMEOUT
-        hosts[i], jobs[i] = fields.host, function() results[i] = request(fields) end
+        hosts[i] = fields.host
+        jobs[i] = function()
+            results[i] = request(fields)
+        end
     end
     for _, place in ipairs(group.addresses) do
         queue_request(ping, { host = place.ip })
@@ -72,7 +75,8 @@ end
 -- Returns true if the node has rebooted since it last had share access, or runs Windows. Linux keeps cached writes even
 -- after a stop, and would flush them over the new active node's files. SMB on Windows writes through.
 local function has_rebooted(list, node)
-    local boot, last = list:get_boot(node), list:get_start_record().share_boots[node.name]
+    local boot = list:get_boot(node)
+    local last = list:get_start_record().share_boots[node.name]
     local has_new_boot = boot ~= nil and last ~= nil and boot ~= last
     return has_new_boot or remote.is_windows(node)
 end
@@ -165,7 +169,8 @@ local function read_settings(element, list)
                 "this fence would not end the writes to %s: use a power fence", r.name)
         end
     end
-    server.timeout, server.addresses = math.max(server.timeout or TIMEOUT, 1), {}
+    server.timeout = math.max(server.timeout or TIMEOUT, 1)
+    server.addresses = {}
     for _, node in ipairs(group.nodes) do
         server.addresses[node] = read_node_addresses(element, node)
     end
@@ -198,11 +203,12 @@ function fence_share.from_xml(element, list)
     if group.floating and not remote.is_windows(group.nodes[1]) then
         table.insert(checks, neighbours.make_check(list))
     end
-    return { action { name = "cut off the share", deadline = client_timeout + server.timeout + 1,
-        run = block_access },
+    return {
+        action { name = "cut off the share", deadline = client_timeout + server.timeout + 1, run = block_access },
         probes = { share_access = make_access_probe(list, server) },
         remediation = { make_unfence_remediation(list, server) },
-        checks = checks }
+        checks = checks,
+    }
 end
 
 return fence_share

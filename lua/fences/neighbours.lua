@@ -48,15 +48,17 @@ local function is_address_silent(node, target)
     if result.failed then
         return false, ("%s reports that %s"):format(node.name, result.detail)
     elseif not result.ok or result.latency < LISTEN_MIN then
-        return nil, ("%s can't send an ARP or NDP request for %s: %s")
-            :format(node.name, target.address, result.ok and "is perl installed?" or result.detail)
+        local why = result.ok and "is perl installed?" or result.detail
+        return nil, ("%s can't send an ARP or NDP request for %s: %s"):format(node.name, target.address, why)
     end
     return true
 end
 
 -- Sends ARP or NDP for all addresses from the node. Returns true if no host replies, false if one does, or nil.
 local function are_all_silent(node, targets)
-    local is_silent, why, jobs = true, nil, {}
+    local is_silent = true
+    local why
+    local jobs = {}
     for first = 1, math.min(AT_ONCE, #targets) do
         jobs[first] = function()
             for i = first, #targets, AT_ONCE do
@@ -120,8 +122,10 @@ function neighbours.confirm_silence(list, node)
     if jobs[1] then
         parallel(table.unpack(jobs))
     end
-    if replies or not observer then
-        return false, replies or failure
+    if replies then
+        return false, replies
+    elseif not observer then
+        return false, failure
     end
     return true, ("%s got no ARP or NDP reply for the addresses for %d s"):format(observer.name, ROUNDS)
 end

@@ -10,8 +10,7 @@ local power_on = {}
 local OFF_TIME    = 5   -- seconds from the power-off to the first power-on attempt: a power supply needs a pause
 local ATTEMPTS    = 5
 local RETRY_AFTER = 10  -- seconds
--- seconds after a fence within which power-on is tried; later an administrator may rely on "off"
-local EXPIRES     = 900
+local EXPIRES     = 900 -- seconds after a fence in which power-on is tried; later an administrator may rely on "off"
 
 ---@class PowerRecord  the persistent state for powering one node on again after a fence
 ---@field autostart? string|false  the name of a resource that starts at boot; false: none; nil: unknown

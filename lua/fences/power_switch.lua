@@ -109,7 +109,11 @@ end
 
 --- Returns true if the machine answers a ping or a login, which proves that it is on. Waits.
 function power_switch.is_node_reachable(node)
-    return ping { host = node.address }.ok or not cross_platform.run(node, LOGIN_TIMEOUT, "exit 0", "exit 0").unknown
+    if ping({ host = node.address }).ok then
+        return true
+    end
+    local login = cross_platform.run(node, LOGIN_TIMEOUT, "exit 0", "exit 0")
+    return not login.unknown
 end
 
 local function make_status_check(element, switch)
@@ -144,8 +148,11 @@ function power_switch.make_fence(element, list, switch)
     else
         restorer = power_on.enable(list, switch)
     end
-    return { make_action(switch, restorer), checks = { make_status_check(element, switch) },
-        tasks = restorer and { power_on = restorer.probe } }
+    local fence = { make_action(switch, restorer), checks = { make_status_check(element, switch) } }
+    if restorer then
+        fence.tasks = { power_on = restorer.probe }
+    end
+    return fence
 end
 
 return power_switch

@@ -45,8 +45,14 @@ end
 ---@param seconds integer  the lease period
 ---@return SelfFence
 function self_fence.new(list, seconds)
-    local self = setmetatable({ list = list, seconds = seconds, watchdog = math.max(3, math.min(seconds // 4, 5)),
-        share = group.share:gsub("[/\\]+$", ""), nodes = {}, last_number = 10 * watcher.TRIAL_GRANT_MIN }, SelfFence)
+    local self = setmetatable({
+        list = list,
+        seconds = seconds,
+        watchdog = math.max(3, math.min(seconds // 4, 5)),
+        share = group.share:gsub("[/\\]+$", ""),
+        nodes = {},
+        last_number = 10 * watcher.TRIAL_GRANT_MIN,
+    }, SelfFence)
     for _, node in ipairs(group.nodes) do
         self.nodes[node] = { armed_at = -math.huge, renew_at = -math.huge, arm_at = -math.huge,
             answered_at = -math.huge }
@@ -71,8 +77,9 @@ end
 -- Returns a number for a new lease or a revocation attempt. It is based on the wall time, so it rises even after a lost
 -- journal.
 function SelfFence:next_lease_number(lease)
-    self.last_number = math.max(self.last_number, newest_lease_number(lease) or 0,
-        math.floor(wall() * 1000) * 10000) + 1
+    local from_clock = math.floor(wall() * 1000) * 10000
+    local newest = newest_lease_number(lease) or 0
+    self.last_number = math.max(self.last_number, newest, from_clock) + 1
     return self.last_number
 end
 
@@ -145,7 +152,10 @@ end
 -- Returns true if the lease may be renewed. A revoked lease is renewed only if it is disarmed and the node is not
 -- confirmed stopped.
 local function is_lease_renewable(node, lease)
-    return not lease.is_revoked or not (lease.is_armed or node.clear)
+    if not lease.is_revoked then
+        return true
+    end
+    return not lease.is_armed and not node.clear
 end
 
 -- Renews a self-fencing lease: sends the node its own last timestamp, and fetches a new one. Returns the results of
@@ -321,7 +331,7 @@ function SelfFence:is_silent(node, lease)
     return now() - self.nodes[node].answered_at > 2 * lease.seconds / RENEWALS
 end
 
--- Passes a new lease through the share to a node that is back. Its service answers sooner than a new login does. Waits.
+-- Passes a new lease through the share to a node whose service answers again, since a new login takes longer. Waits.
 function SelfFence:relay_new_lease(node, lease)
     local state = self.nodes[node]
     local is_out_of_reach = node.running == nil or self:is_silent(node, lease)
@@ -365,8 +375,10 @@ end
 
 function SelfFence:describe_state(node)
     local lease = self:get_lease(node)
-    if group.paused then
-        return true, lease and "self-fencing will be disarmed: the group is paused" or "disarmed: the group is paused"
+    if group.paused and lease then
+        return true, "self-fencing will be disarmed: the group is paused"
+    elseif group.paused then
+        return true, "disarmed: the group is paused"
     elseif not node.owns_group or node.clear or node.is_controller then
         return true, "not needed"
     elseif self.nodes[node].survives then
