@@ -26,7 +26,8 @@ function boot_start.is_enabled(resources, node)
     if not r then
         return false
     end
-    local command = r.autostart and r.autostart.command or remote.shell(IS_DISABLED, r.unit)
+    local own_command = r.autostart and r.autostart.command
+    local command = own_command or remote.shell(IS_DISABLED, r.unit)
     local result = node:exec { command = command, timeout = TIMEOUT }
     if result.ok or result.code == 3 then
         return result.code == 3
@@ -41,7 +42,8 @@ end
 ---@return boolean? done  nil: the node does not answer
 ---@return string? why
 function boot_start.set(resources, node, is_enabled)
-    local r, fields = find_service(resources), { timeout = TIMEOUT, effect = "boot.change" }
+    local r = find_service(resources)
+    local fields = { timeout = TIMEOUT, effect = "boot.change" }
     if remote.is_windows(node) then
         local start_type = is_enabled and "Automatic" or "Manual"
         return remote.to_outcome(powershell.run(node, fields, CHANGE_SERVICE, r.name, start_type))

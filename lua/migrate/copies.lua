@@ -55,8 +55,13 @@ function copies.run(node, copy)
     if not done then
         return done, ("copy %s to %s: %s"):format(copy.from, copy.to, copied)
     end
-    local words = { copied.files and ("%s files with %s bytes, the same on both sides"):format(copied.files,
-        copied.bytes) or copied.changed and "copied; some files changed meanwhile" or "copied" }
+    local summary = "copied"
+    if copied.files then
+        summary = ("%s files with %s bytes, the same on both sides"):format(copied.files, copied.bytes)
+    elseif copied.changed then
+        summary = "copied; some files changed meanwhile"
+    end
+    local words = { summary }
     if copied.aside then
         words[#words + 1] = ("%s replaced or deleted files are kept in %s"):format(copied.aside, copied.folder)
     end

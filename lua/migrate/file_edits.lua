@@ -34,9 +34,11 @@ local function write_chunks(node, path, next_chunk, get_hashes, copied)
         elseif not piece then
             break
         end
-        result = #piece > 0 and backend.append(node, new, piece, path) or result
-        if not result.ok then
-            return abort_write(files.format_error(node, path, result))
+        if #piece > 0 then
+            result = backend.append(node, new, piece, path)
+            if not result.ok then
+                return abort_write(files.format_error(node, path, result))
+            end
         end
     end
     local sums, failed = get_hashes()
@@ -50,6 +52,20 @@ local function write_chunks(node, path, next_chunk, get_hashes, copied)
     return true
 end
 
+-- Validates an XML or JSON text. Returns the rewriter's counts, which include its hash; or nil and the error.
+local function validate_text(text)
+    local converter = rewriter { rules = {} }
+    local out, why = converter:feed(text)
+    if not out then
+        return nil, why
+    end
+    local rest, counts_or_error = converter:finish()
+    if not rest then
+        return nil, counts_or_error
+    end
+    return counts_or_error
+end
+
 --- Replaces the file by `text`, which must be XML or JSON. Waits for the node.
 ---@param node Node
 ---@param path string
@@ -58,51 +74,51 @@ end
 ---@return boolean done
 ---@return string? why  after an error the file is unchanged
 function file_edits.write(node, path, text, copied)
-    local converter = rewriter { rules = {} } -- validates the text and computes its hash
-    local out, failed = converter:feed(text)
-    local rest, counts
-    if out then
-        rest, counts = converter:finish()
+    local counts, why = validate_text(text)
+    if not counts then
+        return false, ("%s: %s: the new content is not valid: %s"):format(node.name, path, why)
     end
-    if not rest then
-        return false, ("%s: %s: the new content is not valid: %s"):format(node.name, path, failed or counts)
-    end
-    local at, piece = 1, files.get_chunk_size(node)
-    return write_chunks(node, path, function()
+    local chunk_size = files.get_chunk_size(node)
+    local at = 1
+    local function next_chunk()
         if at > #text then
             return nil
         end
-        at = at + piece
-        return text:sub(at - piece, at - 1)
-    end, function()
+        local chunk = text:sub(at, at + chunk_size - 1)
+        at = at + chunk_size
+        return chunk
+    end
+    local function get_hashes()
         return { new = counts.sha256_out }
-    end, copied)
+    end
+    return write_chunks(node, path, next_chunk, get_hashes, copied)
 end
 
 --- Returns the SHA-256 of an XML or JSON text, in hex; nil if the text is invalid.
 function file_edits.hash_text(text)
-    local converter = rewriter { rules = {} }
-    local rest, counts = nil, nil
-    if converter:feed(text) then
-        rest, counts = converter:finish()
-    end
-    return rest and counts.sha256_in
+    local counts = validate_text(text)
+    return counts and counts.sha256_in
 end
 
 -- Streams a file through a rewriter. Returns two functions: one returns the next rewritten piece (nil at the end; nil
 -- and the reason on an error), and the other returns the counts afterwards.
 local function open_rewriter(node, path, rules)
     local converter = rewriter { rules = rules, drives = remote.is_windows(node) and "windows" or "linux" }
-    local at, size, counts = 0, nil, nil
+    local at = 0
+    local size, counts
 
     local function rewrite_chunk()
         local piece, value = files.read_chunk(node, path, at)
         if not piece then
             return nil, value
         end
-        at, size = at + #piece, value
+        at = at + #piece
+        size = value
         local out, failed = converter:feed(piece)
-        return out, failed and ("%s: %s: %s"):format(node.name, path, failed)
+        if failed then
+            return nil, ("%s: %s: %s"):format(node.name, path, failed)
+        end
+        return out
     end
 
     local function flush_rewriter()
@@ -131,13 +147,13 @@ end
 ---@return Rewritten? counts  nil on an error
 ---@return string? why
 function file_edits.preview_rewrite(node, path, rules)
-    local next_chunk, counts = open_rewriter(node, path, rules)
+    local next_chunk, get_counts = open_rewriter(node, path, rules)
     while true do
         local piece, failed = next_chunk()
         if failed then
             return nil, failed
         elseif not piece then
-            return counts()
+            return get_counts()
         end
     end
 end
@@ -151,17 +167,19 @@ end
 ---@return Rewritten? counts  nil on an error
 ---@return string? why
 function file_edits.rewrite_paths(node, path, rules, copied)
-    local next_chunk, counts = open_rewriter(node, path, rules)
-    local done, failed = write_chunks(node, path, next_chunk, function()
-        local value = counts()
-        if value.replaced == 0 then
+    local next_chunk, get_counts = open_rewriter(node, path, rules)
+    local function get_hashes()
+        local counts = get_counts()
+        if counts.replaced == 0 then
             return nil, "nothing to rewrite"
         end
-        return { new = value.sha256_out, old = value.sha256_in }
-    end, copied)
-    local value = counts()
-    if done or value and value.replaced == 0 then
-        return value
+        return { new = counts.sha256_out, old = counts.sha256_in }
+    end
+    local done, failed = write_chunks(node, path, next_chunk, get_hashes, copied)
+    local counts = get_counts()
+    local has_no_match = counts and counts.replaced == 0
+    if done or has_no_match then
+        return counts
     end
     return nil, failed
 end
@@ -170,13 +188,19 @@ end
 --- Waits for the node.
 function file_edits.archive_backup(node, path)
     local result = get_backend(node).archive_backup(node, path)
-    return result.ok, not result.ok and files.format_error(node, path, result) or nil
+    if not result.ok then
+        return false, files.format_error(node, path, result)
+    end
+    return true
 end
 
 --- Removes the backup FILE.before-baton, which was copied here with its folder. Waits for the node.
 function file_edits.remove_backup(node, path)
     local result = get_backend(node).remove_file(node, path .. ".before-baton", path)
-    return result.ok, not result.ok and files.format_error(node, path, result) or nil
+    if not result.ok then
+        return false, files.format_error(node, path, result)
+    end
+    return true
 end
 
 --- Restores the backup of a file, or removes a file that did not exist before. Succeeds if the file was never changed.

@@ -7,6 +7,7 @@
 
 local remote        = require "remote"
 local shared_folder = require "shared_folder"
+local tables        = require "tables"
 
 local linux_copies = {}
 
@@ -23,6 +24,14 @@ local function get_local_folder(copy)
     return copy.back and copy.to or copy.from
 end
 
+local function get_shared_folder(copy)
+    return copy.back and copy.from or copy.to
+end
+
+local function strip_final_slashes(path)
+    return (path:gsub("/+$", ""))
+end
+
 local function escape_find_pattern(name)
     return "./" .. name:gsub("[%[%]%*%?\\]", "\\%0")
 end
@@ -31,12 +40,12 @@ end
 local function make_exclusions(copy)
     local words = { "-name", "lost+found", "!", "-readable", "-prune", "-o" }
     for _, name in ipairs(copy.skip or {}) do
-        table.move({ "-path", escape_find_pattern(name), "-prune", "-o" }, 1, 4, #words + 1, words)
+        words = tables.join(words, { "-path", escape_find_pattern(name), "-prune", "-o" })
     end
     if copy.only then
-        table.move({ "!", "-path", "./*/*", "-type", "f" }, 1, 5, #words + 1, words)
+        words = tables.join(words, { "!", "-path", "./*/*", "-type", "f" })
         for _, ending in ipairs(copy.only) do
-            table.move({ "!", "-iname", "*." .. ending }, 1, 3, #words + 1, words)
+            words = tables.join(words, { "!", "-iname", "*." .. ending })
         end
         words[#words + 1] = "-o"
     end
@@ -46,11 +55,21 @@ end
 -- Returns rsync's first error. Its last line is only a summary.
 local function extract_rsync_error(result)
     local line = ("\n" .. (result.err or "")):match "\nrsync: ([^\r\n]+)"
-    if line and line:find "Permission denied" then
+    if not line or result.unknown then
+        return remote.format_error(result)
+    elseif line:find "Permission denied" then
         line = line .. "; the local folder's owner makes the copy, and needs access to all files"
             .. "; if a folder is read-only for its owner, run on both sides: chmod u+w FOLDER"
     end
-    return line and not result.unknown and line or remote.format_error(result)
+    return line
+end
+
+-- Returns true for a line of rsync's stderr that is only a summary or a warning.
+local function is_rsync_notice(line)
+    return line:find "^rsync error: some files/attrs were not transferred "
+        or line:find "^rsync warning: "
+        or line:find "^file has vanished: "
+        or line:find "^WARNING: .* failed verification %-%- update discarded "
 end
 
 -- Returns true if rsync has failed only because files shrank or vanished while they were read. It reads a shrunken file
@@ -63,9 +82,7 @@ local function is_source_change(result)
     for line in (result.err or ""):gmatch "[^\r\n]+" do
         if line:find '^rsync: %[sender%] read errors mapping ".*": .* %(61%)$' then -- ENODATA
             shorter = true
-        elseif not (line:find "^rsync error: some files/attrs were not transferred " or line:find "^rsync warning: "
-            or line:find "^file has vanished: "
-            or line:find "^WARNING: .* failed verification %-%- update discarded ") then
+        elseif not is_rsync_notice(line) then
             return false
         end
     end
@@ -73,18 +90,20 @@ local function is_source_change(result)
 end
 
 function linux_copies.describe_copy(node, copy)
-    return ("%s: rsync %s/ %s/"):format(node.name, copy.from:gsub("/+$", ""), copy.to:gsub("/+$", ""))
+    return ("%s: rsync %s/ %s/"):format(node.name, strip_final_slashes(copy.from), strip_final_slashes(copy.to))
 end
 
 function linux_copies.run(node, copy)
-    local from, to = copy.from:gsub("/+$", ""), copy.to:gsub("/+$", "")
-    local result = node:exec {
-        command = remote.shell_as_owner_of(get_local_folder(copy), COPY, from, to, copy.back and from or to,
-            from .. (copy.back and "/.baton-proof" or "/.baton-pair"), copy.last and "last" or "live",
-            table.unpack(make_exclusions(copy))),
-        progress = "rsync", timeout = copy.timeout, output_max = OUTPUT_MAX,
-    }
-    if not result.ok and (copy.last or not is_source_change(result)) then
+    local from = strip_final_slashes(copy.from)
+    local to = strip_final_slashes(copy.to)
+    local on_share = strip_final_slashes(get_shared_folder(copy))
+    local source_marker = copy.back and "/.baton-proof" or "/.baton-pair"
+    local mode = copy.last and "last" or "live"
+    local command = remote.shell_as_owner_of(get_local_folder(copy), COPY, from, to, on_share, from .. source_marker,
+        mode, table.unpack(make_exclusions(copy)))
+    local result = node:exec { command = command, progress = "rsync", timeout = copy.timeout, output_max = OUTPUT_MAX }
+    local is_tolerated = not copy.last and is_source_change(result)
+    if not result.ok and not is_tolerated then
         return remote.to_outcome(result, ""), extract_rsync_error(result)
     end
     local copied = { changed = not result.ok }
@@ -97,7 +116,7 @@ local CHANGED = script_file "linux_copies/changed.sh"
 
 function linux_copies.is_source_unchanged(node, copy)
     local command = remote.shell_as_owner_of(get_local_folder(copy), CHANGED, copy.from,
-        copy.back and copy.from or copy.to, table.unpack(make_exclusions(copy)))
+        get_shared_folder(copy), table.unpack(make_exclusions(copy)))
     local result = node:exec { command = command, timeout = 600 }
     return remote.to_yes_no(result, { [3] = true },
         { yes = "nothing has changed", no = result.out:match "[^\n]+" or "all" })
@@ -124,7 +143,11 @@ function linux_copies.measure_replaced_files(node, folder)
     if result.failed and result.code == 3 then
         return ""
     end
-    return result.ok and result.out:match "[^\n]+" or nil, remote.format_error(result)
+    local summary = result.ok and result.out:match "[^\n]+"
+    if not summary then
+        return nil, remote.format_error(result)
+    end
+    return summary
 end
 
 function linux_copies.remove_replaced_files(node, folder)

@@ -31,7 +31,8 @@ function linux_file_edits.append(node, new, bytes, path)
 end
 
 function linux_file_edits.replace_file(node, path, new, sum, old, copied)
-    return run_as_owner(node, 3600, FINISH, path, new, sum, old or "", copied and "" or BACKUP, NONE)
+    local backup_suffix = copied and "" or BACKUP
+    return run_as_owner(node, 3600, FINISH, path, new, sum, old or "", backup_suffix, NONE)
 end
 
 function linux_file_edits.remove_file(node, new, path)

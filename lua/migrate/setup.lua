@@ -2,6 +2,7 @@
 
 local boot_start = require "boot_start"
 local resource   = require "resource"
+local tables     = require "tables"
 
 local setup = {}
 
@@ -68,7 +69,10 @@ function setup.sort_for_stop(resources)
     local list = {}
     for _, first in ipairs { true, false } do
         for i = #resources, 1, -1 do
-            list[#list + 1] = (resources[i].stops_first == true) == first and resources[i] or nil
+            local stops_first = resources[i].stops_first == true
+            if stops_first == first then
+                table.insert(list, resources[i])
+            end
         end
     end
     return list
@@ -78,23 +82,25 @@ end
 local function list_pending_resources(resources, verb, node)
     local left = {}
     for i, r in ipairs(resources) do
-        local there, why = is_in_state(r, verb, node)
-        if there == nil then
+        local is_done, why = is_in_state(r, verb, node)
+        if is_done == nil then
             return nil, ("%s: %s %s: %s"):format(node.name, verb, r.name, why)
-        elseif not there then
+        elseif not is_done then
             left[#left + 1] = i
         end
     end
     return left
 end
 
--- Checks that all resources are started or stopped, as `verb` requires.
-local function check_states(resources, verb, node, words)
-    local left, why = list_pending_resources(resources, verb, node)
+-- Checks that all resources run on the node.
+local function check_started(resources, node)
+    local left, why = list_pending_resources(resources, "start", node)
     if not left then
         return nil, why
+    elseif #left > 0 then
+        return false, ("%d of %d resources left"):format(#left, #resources)
     end
-    return #left == 0, #left == 0 and words or ("%d of %d resources left"):format(#left, #resources)
+    return true, node.name .. " serves"
 end
 
 -- Describes the pending starts or stops for a dry run. If none is pending, lists all: an earlier step will change them.
@@ -104,9 +110,10 @@ local function describe_changes(resources, verb, node)
         error(why, 0)
     end
     local lines = {}
-    for i, r in ipairs(#left > 0 and left or resources) do
-        local one = #left > 0 and resources[r] or r
-        lines[i] = ("%s: %s %s"):format(node.name, verb, one.name)
+    for i, r in ipairs(resources) do
+        if #left == 0 or tables.contains(left, i) then
+            table.insert(lines, ("%s: %s %s"):format(node.name, verb, r.name))
+        end
     end
     return lines
 end
@@ -148,10 +155,11 @@ end
 
 -- Restarts the resources that a stop step has listed in its `memo`, unless another node serves.
 local function undo_stop(spec, node, memo)
-    local stopped, start_veto = {}, spec.start_veto and spec.start_veto()
+    local start_veto = spec.start_veto and spec.start_veto()
     if start_veto then
         return true, start_veto
     end
+    local stopped = {}
     for i in memo:gmatch "%d+" do
         stopped[spec.stop[tonumber(i)]] = true
     end
@@ -163,10 +171,13 @@ local function undo_stop(spec, node, memo)
         end
     end
     -- An interrupted stop may still be in progress, and would stop the resources that are started now.
-    local done, why = change_states(memo:find "begun" and spec.stop or {}, "stop", node, stopped)
-    if done then
-        done, why = change_states(spec.start, "start", node, stopped)
+    if memo:find "begun" then
+        local done, why = change_states(spec.stop, "stop", node, stopped)
+        if not done then
+            return done, why
+        end
     end
+    local done, why = change_states(spec.start, "start", node, stopped)
     if done and memo:find "boot" then
         done, why = boot_start.set(spec.start, node, true)
     end
@@ -185,7 +196,7 @@ function setup.make_stop_step(spec)
         name = spec.name, title = spec.title, on = spec.on, deadline = spec.deadline, after = spec.after,
         undo_until = spec.undo_until, uninterruptible = spec.uninterruptible,
         -- The step's saved state lists the resources that ran before this stop, or before an earlier attempt. It has
-        -- the word "boot" if the service started at boot.
+        -- the word "boot" if the service started at boot, and the word "begun" until `run` has ended.
         status = function(node, before)
             if spec.unless then
                 local yes, why = spec.unless(node)
@@ -197,29 +208,39 @@ function setup.make_stop_step(spec)
             if not ran then
                 return nil, why
             end
-            local memo = table.concat(ran, ",") .. (before and "," .. before or "") .. " begun"
+            local memo = table.concat(ran, ",")
+            if before then
+                memo = memo .. "," .. before
+            end
+            memo = memo .. " begun"
             local boots, unread = boot_start.is_enabled(resources, node)
             if boots == nil then
                 return nil, unread
             elseif boots then
                 return false, "the service starts at boot", memo .. " boot"
+            elseif #ran > 0 then
+                return false, ("%d of %d resources left"):format(#ran, #resources), memo
             end
-            return #ran == 0, #ran == 0 and "all resources are stopped"
-                or ("%d of %d resources left"):format(#ran, #resources), memo
+            return true, "all resources are stopped", memo
         end,
         plan = function(node)
             return describe_changes(resources, "stop", node)
         end,
-        run = function(node, ran)
-            ran = ran and ran:gsub(" begun", "")
-            local done, failed = true, nil
-            if ran and ran:find "boot" then
-                done, failed = boot_start.set(resources, node, false)
+        run = function(node, memo)
+            if memo then
+                memo = memo:gsub(" begun", "")
             end
-            if done then
-                done, failed = change_states(resources, "stop", node)
+            if memo and memo:find "boot" then
+                local done, why = boot_start.set(resources, node, false)
+                if not done then
+                    return done, why, memo
+                end
             end
-            return done, done and "stopped" or failed, ran
+            local done, why = change_states(resources, "stop", node)
+            if not done then
+                return done, why, memo
+            end
+            return true, "stopped", memo
         end,
         undo = function(node, memo)
             return undo_stop(spec, node, memo or "")
@@ -286,16 +307,17 @@ function setup.make_start_step(spec)
             return is_stopped, why
         end
         local done, failed = setup.start_all(spec.start, node)
-        if done then
-            is_stopped, why = setup.is_stopped_elsewhere(spec.stop, node)
+        if not done then
+            return done, failed
         end
+        is_stopped, why = setup.is_stopped_elsewhere(spec.stop, node)
         if is_stopped == false then -- the service was started on another node in the meantime
             for _, r in ipairs(spec.stop) do
                 change_state(r, "stop", node)
             end
             return is_stopped, why
         end
-        return done, done and node.name .. " serves" or failed
+        return true, node.name .. " serves"
     end
     return step {
         name = spec.name, title = spec.title, deadline = spec.deadline, after = spec.after,
@@ -307,7 +329,7 @@ function setup.make_start_step(spec)
                     return yes, why
                 end
             end
-            return check_states(spec.start, "start", node, node.name .. " serves")
+            return check_started(spec.start, node)
         end,
         plan = function()
             return describe_changes(spec.start, "start", node)

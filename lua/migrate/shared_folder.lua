@@ -11,7 +11,9 @@ local shared_folder = {}
 
 local LOCK_FILE = ".baton-share"
 local IN_USE = ".baton-in-use"
-shared_folder.LOCK_FILE, shared_folder.IN_USE = LOCK_FILE, IN_USE
+shared_folder.LOCK_FILE = LOCK_FILE
+shared_folder.IN_USE = IN_USE
+
 -- A script that prints the text of the share's lock file; $0 is the group. The owner's ID includes the group and
 -- $BATON_RECORD, so that two groups or administrators on one machine count as different owners.
 local PRINT_LOCK = [[id=$(cat /etc/machine-id 2>/dev/null || uname -n):$(echo "$BATON_RECORD" | cksum | cut -d' ' -f1)
@@ -21,7 +23,9 @@ echo "$id/$0 $(id -un) on $(uname -n) for $0, $(date +'%F %R, run %s%N')"]]
 -- The test file has content, because an empty file can be created even on a full disk.
 local WRITE_LOCK = [[
 f=$(mktemp -- "$1/.baton-XXXXXX") || exit 1
-echo "${3:-somebody}" >"$f" && chmod 644 -- "$f" || { rm -f -- "$f" && exit 1; }
+if ! echo "${3:-somebody}" >"$f" || ! chmod 644 -- "$f"; then
+    rm -f -- "$f" && exit 1
+fi
 [ -z "$3" ] || mv -nT -- "$f" "$1/$2"
 rm -f -- "$f"]]
 local WIN_WRITE_LOCK = script_file "shared_folder/sign_it.ps1"
@@ -40,12 +44,19 @@ local WIN_REMOVE_MARKER = "[IO.File]::Delete([IO.Path]::Combine($args[0], $args[
 local MARK_IN_USE = [[
 cd -- "$1" || exit 1
 rm -f -- "$2.new" || exit 1
-[ -s "$2" ] || { date -u +%FT%TZ >"$2.new" && mv -fT -- "$2.new" "$2"; }]]
+if [ ! -s "$2" ]; then
+    date -u +%FT%TZ >"$2.new" && mv -fT -- "$2.new" "$2"
+fi]]
 local WIN_MARK_IN_USE = [[
 $note = [IO.Path]::Combine($args[0], $args[1])
 if (-not [IO.File]::Exists($note)) { [IO.File]::WriteAllText($note, [DateTime]::UtcNow.ToString('s') + 'Z') }]]
 
-local IS_FOLDER = '[ -d "$1" ] || exit 3; [ ! -d "$2" ] || [ "$(stat -c %u "$1")" = "$(stat -Lc %u "$2")" ] || exit 3'
+-- Exits with 3 unless $1 is a folder. If the folder $2 exists, both must have the same owner.
+local IS_FOLDER = [[
+[ -d "$1" ] || exit 3
+if [ -d "$2" ]; then
+    [ "$(stat -c %u "$1")" = "$(stat -Lc %u "$2")" ] || exit 3
+fi]]
 local WIN_IS_FOLDER = [[
 $folder = $args[0]
 try { [IO.File]::GetAttributes($folder) | Out-Null }
@@ -59,7 +70,9 @@ local WIN_MAKE = script_file "shared_folder/make.ps1"
 local DROP = 'rmdir -- "$1" 2>/dev/null; [ ! -d "$1" ] || exit 3'
 local WIN_DROP = script_file "shared_folder/drop.ps1"
 
-local HAS_FILES = '[ -d "$1" ] && [ -n "$(find "$1/" -mindepth 1 -maxdepth 1 ! -name ".*" -print -quit)" ] || exit 3'
+local HAS_FILES = [[
+[ -d "$1" ] || exit 3
+[ -n "$(find "$1/" -mindepth 1 -maxdepth 1 ! -name ".*" -print -quit)" ] || exit 3]]
 local WIN_HAS_FILES = [[
 try { $inside = @([IO.Directory]::GetFileSystemEntries($args[0])) }
 catch [IO.DirectoryNotFoundException] { exit 3 }
@@ -105,11 +118,13 @@ function shared_folder.holds_lock(node, share)
     elseif not result.ok then
         return nil, "can't say: " .. remote.format_error(result)
     end
-    local whose = result.out:match "^%S*"
-    if whose ~= mine:match "^%S*" then
-        return nil, ("%s is migrating data to %s, since %s. If that has ended, remove %s there to take over"):format(
-            result.out:match "^%S* ([^,\r\n]*)" or "somebody else", share,
-            result.out:match ", ([^,\r\n]*)" or "some time", LOCK_FILE), true
+    local owner_id = result.out:match "^%S*"
+    if owner_id ~= mine:match "^%S*" then
+        local owner = result.out:match "^%S* ([^,\r\n]*)" or "somebody else"
+        local since = result.out:match ", ([^,\r\n]*)" or "some time"
+        local detail = ("%s is migrating data to %s, since %s. If that has ended, remove %s there to take over")
+            :format(owner, share, since, LOCK_FILE)
+        return nil, detail, true
     end
     return true, "the share is locked by this migration"
 end
@@ -118,12 +133,16 @@ end
 --- earlier run has left one. Servers that don't answer are ignored.
 function shared_folder.is_lock_visible(node, share)
     local here = run_as_owner(node, 60, READ_MARKER, WIN_READ_MARKER, share, LOCK_FILE)
-    for _, other in ipairs(here.ok and group.nodes or {}) do
-        local there = other.name ~= node.name
-            and run_as_owner(other, 15, READ_MARKER, WIN_READ_MARKER, share, LOCK_FILE)
-        if there and there.ok and there.out ~= here.out then
-            return false, ("%s is not the same folder on %s and on %s: is the share mounted on both?"):format(share,
-                node.name, other.name)
+    if not here.ok then
+        return true
+    end
+    for _, other in ipairs(group.nodes) do
+        if other.name ~= node.name then
+            local there = run_as_owner(other, 15, READ_MARKER, WIN_READ_MARKER, share, LOCK_FILE)
+            if there.ok and there.out ~= here.out then
+                return false, ("%s is not the same folder on %s and on %s: is the share mounted on both?")
+                    :format(share, node.name, other.name)
+            end
         end
     end
     return true
@@ -139,8 +158,9 @@ function shared_folder.lock_share(node, share, first)
         return false, ("%s does not see what %s wrote to %s: is it the same share, and mounted?"):format(node.name,
             first.name, share)
     end
-    local done, failed = remote.to_outcome(run_as_owner(node, 50, WRITE_LOCK, WIN_WRITE_LOCK, share, LOCK_FILE,
-        is_first and get_lock_text() or ""), ("%s: write to %s"):format(node.name, share))
+    local text = is_first and get_lock_text() or ""
+    local result = run_as_owner(node, 50, WRITE_LOCK, WIN_WRITE_LOCK, share, LOCK_FILE, text)
+    local done, failed = remote.to_outcome(result, ("%s: write to %s"):format(node.name, share))
     if not done then
         return done, failed
     elseif is_locked then
@@ -151,18 +171,20 @@ end
 
 --- Checks that an earlier copy has left its file list in the folder. An empty mount point has none.
 function shared_folder.has_manifest(node, folder)
-    return remote.to_yes_no(run_as_owner(node, 60, READ_MARKER, WIN_READ_MARKER, folder, ".baton-files"),
-        { [3] = true },
+    local result = run_as_owner(node, 60, READ_MARKER, WIN_READ_MARKER, folder, ".baton-files")
+    return remote.to_yes_no(result, { [3] = true },
         { yes = "the folder has an earlier copy's .baton-files list", no = "no copy was made to the folder" })
 end
 
 --- Removes this migration's lock file from the share. Waits for the node.
 function shared_folder.unlock_share(node, share)
     local is_locked, why, is_foreign = shared_folder.holds_lock(node, share)
-    if is_locked == false or is_foreign then
-        return true, is_foreign and "another migration's lock on the share is kept" or "the lock file is already gone"
-    elseif not is_locked then
-        return is_locked, why
+    if is_foreign then
+        return true, "another migration's lock on the share is kept"
+    elseif is_locked == false then
+        return true, "the lock file is already gone"
+    elseif is_locked == nil then
+        return nil, why
     end
     return remote.to_outcome(run_as_owner(node, 60, REMOVE_MARKER, WIN_REMOVE_MARKER, share, LOCK_FILE),
         "write to " .. share)
@@ -182,8 +204,11 @@ end
 ---@return boolean? done
 ---@return string? why
 function shared_folder.create_directory(node, folder, rights)
-    local result = cross_platform.run(node, 100, MAKE, WIN_MAKE, folder,
-        remote.is_windows(node) and (rights.grant or "") or rights.like)
+    local access = rights.like
+    if remote.is_windows(node) then
+        access = rights.grant or ""
+    end
+    local result = cross_platform.run(node, 100, MAKE, WIN_MAKE, folder, access)
     return remote.to_outcome(result, "create " .. folder)
 end
 
@@ -246,7 +271,10 @@ end
 ---@return string? why
 function shared_folder.find_missing_file(node, share, other)
     local result = cross_platform.run(node, 300, LACKS, WIN_LACKS, share, other)
-    return result.ok and (result.out:match "[^\r\n]+" or "") or nil, remote.format_error(result)
+    if not result.ok then
+        return nil, remote.format_error(result)
+    end
+    return result.out:match "[^\r\n]+" or ""
 end
 
 local NEWER = script_file "shared_folder/newer.sh"
@@ -261,7 +289,10 @@ local WIN_NEWER = script_file "shared_folder/newer.ps1"
 ---@return string? why
 function shared_folder.list_newer_files(node, folder, own, skip)
     local result = cross_platform.run_as_owner_of(own, node, 7000, NEWER, WIN_NEWER, folder, own, skip)
-    return result.ok and tables.list_matches(result.out, "[^\r\n]+") or nil, remote.format_error(result)
+    if not result.ok then
+        return nil, remote.format_error(result)
+    end
+    return tables.list_matches(result.out, "[^\r\n]+")
 end
 
 --- Checks that the folder has any entry whose name does not start with a dot. Waits for the node.

@@ -10,6 +10,7 @@
 local powershell    = require "powershell"
 local remote        = require "remote"
 local shared_folder = require "shared_folder"
+local tables        = require "tables"
 
 local windows_copies = {}
 
@@ -31,11 +32,18 @@ end
 
 -- Formats a path for robocopy. Only a drive's root ends with a backslash: in quotes it would escape the closing one.
 local function to_robocopy_path(path)
-    return path:find "^%a:$" and path .. "\\" or path
+    if path:find "^%a:$" then
+        return path .. "\\"
+    end
+    return path
 end
 
+-- Returns the path with the prefix that lifts the limit of 260 characters.
 local function to_long_path(path)
-    return path:find "^\\\\" and "\\\\?\\UNC\\" .. path:sub(3) or "\\\\?\\" .. path
+    if path:find "^\\\\" then
+        return "\\\\?\\UNC\\" .. path:sub(3)
+    end
+    return "\\\\?\\" .. path
 end
 
 local function format_yes_no(wanted)
@@ -50,13 +58,21 @@ local function format_items(list, format)
     return words
 end
 
+local function format_skipped_names(copy)
+    return table.concat(tables.join(SYSTEM, copy.skip or {}), "|")
+end
+
+local function format_extensions(copy)
+    return table.concat(format_items(copy.only or {}, ".%s"), "|")
+end
+
+-- Returns the copy script and its arguments.
 local function make_copy_command(copy)
-    local from, to, skip = normalize_path(copy.from), normalize_path(copy.to), { table.unpack(SYSTEM) }
-    table.move(copy.skip or {}, 1, #(copy.skip or {}), #skip + 1, skip)
+    local from = normalize_path(copy.from)
+    local to = normalize_path(copy.to)
     local at_top = { to_robocopy_path(from), to_robocopy_path(to), table.unpack(format_items(copy.only or {}, "*.%s")) }
     return COPY, from, to_long_path(from), to, to_long_path(to), format_yes_no(copy.back), format_yes_no(copy.last),
-        table.concat(skip, "|"), table.concat(format_items(copy.only or {}, ".%s"), "|"), table.concat(at_top, "|"),
-        SWITCHES
+        format_skipped_names(copy), format_extensions(copy), table.concat(at_top, "|"), SWITCHES
 end
 
 function windows_copies.describe_copy(node, copy)
@@ -79,9 +95,10 @@ end
 local CHANGED = script_file "windows_copies/changed.ps1"
 
 function windows_copies.is_source_unchanged(node, copy)
-    local _, from, long_from, to, _, _, _, skip, endings = make_copy_command(copy)
-    local result = powershell.run(node, { timeout = 600 }, CHANGED, from, long_from, copy.back and from or to, skip,
-        endings)
+    local from = normalize_path(copy.from)
+    local on_share = normalize_path(copy.back and copy.from or copy.to)
+    local result = powershell.run(node, { timeout = 600 }, CHANGED, from, to_long_path(from), on_share,
+        format_skipped_names(copy), format_extensions(copy))
     return remote.to_yes_no(result, { [3] = true },
         { yes = "nothing has changed", no = result.out:match "[^\r\n]+" or "all" })
 end
@@ -109,7 +126,11 @@ function windows_copies.measure_replaced_files(node, folder)
     if result.failed and result.code == 3 then
         return ""
     end
-    return result.ok and result.out:match "[^\r\n]+" or nil, remote.format_error(result)
+    local summary = result.ok and result.out:match "[^\r\n]+"
+    if not summary then
+        return nil, remote.format_error(result)
+    end
+    return summary
 end
 
 function windows_copies.remove_replaced_files(node, folder)

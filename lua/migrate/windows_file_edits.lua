@@ -35,7 +35,8 @@ function windows_file_edits.append(node, new, bytes)
 end
 
 function windows_file_edits.replace_file(node, path, new, sum, old, copied)
-    return run_powershell(node, 3600, FINISH, path, new, sum, old or "", copied and "" or path .. BACKUP, path .. NONE)
+    local backup = copied and "" or path .. BACKUP
+    return run_powershell(node, 3600, FINISH, path, new, sum, old or "", backup, path .. NONE)
 end
 
 function windows_file_edits.remove_file(node, new)
