@@ -2,6 +2,7 @@
 
 local iis     = require "iis"
 local remote  = require "remote"
+local tables  = require "tables"
 local windows = require "windows"
 
 local bindings = {}
@@ -9,13 +10,13 @@ local bindings = {}
 local LISTENERS = "ss -Hltn"
 local ALL_ADDRESSES = { ["*"] = true, [""] = true, ["0.0.0.0"] = true, ["[::]"] = true } -- in an IIS binding
 
--- Returns the floating addresses in a table that is both a list and a set.
 local function list_floating_ips()
-    local ips = {}
-    for i, one in ipairs(group.addresses) do
-        ips[i], ips[one.ip] = one.ip, true
-    end
-    return ips
+    return tables.list_field(group.addresses, "ip")
+end
+
+-- Removes the brackets around an IPv6 address.
+local function strip_brackets(ip)
+    return ip:match "^%[(.*)%]$" or ip
 end
 
 --- Formats the floating addresses for a message: "10.9.0.100, fd00::100".
@@ -26,8 +27,12 @@ end
 
 -- Returns the node's listening sockets, from lines of ss ("LISTEN 0 100 10.9.0.100:25 …") or Windows ("10.9.0.100 25").
 local function list_listeners(node)
-    local result = remote.is_windows(node) and windows.list_listeners(node)
-        or node:exec { command = remote.shell(LISTENERS), timeout = 25 }
+    local result
+    if remote.is_windows(node) then
+        result = windows.list_listeners(node)
+    else
+        result = node:exec { command = remote.shell(LISTENERS), timeout = 25 }
+    end
     if not result.ok then
         return remote.to_unknown(result)
     end
@@ -38,7 +43,7 @@ local function list_listeners(node)
             at, port = line:match "^%S+%s+%d+%s+%d+%s+(%S+):(%d+)%s"
         end
         if port then
-            list[#list + 1] = { address = at:gsub("^%[(.*)%]$", "%1"), port = math.tointeger(tonumber(port)) }
+            list[#list + 1] = { address = strip_brackets(at), port = math.tointeger(tonumber(port)) }
         end
     end
     return list
@@ -59,12 +64,14 @@ function bindings.find_misbound_ports(node, ports, optional)
     if not list then
         return nil, why
     end
-    local ips, is_bound, bound = list_floating_ips(), {}, { wrong = {} }
-    local all = table.move(ports, 1, #ports, #(optional or {}) + 1, { table.unpack(optional or {}) })
+    local ips = list_floating_ips()
+    local all = tables.join(optional or {}, ports)
+    local is_bound = {}
+    local bound = { wrong = {} }
     for _, one in ipairs(list) do
         is_bound[one.address .. " " .. one.port] = true
         for _, port in ipairs(all) do
-            if one.port == port and not ips[one.address] then
+            if one.port == port and not tables.contains(ips, one.address) then
                 bound.wrong[#bound.wrong + 1] = ("%s:%d"):format(one.address, port)
             end
         end
@@ -72,7 +79,9 @@ function bindings.find_misbound_ports(node, ports, optional)
     for _, ip in ipairs(ips) do
         local missing = {}
         for _, port in ipairs(ports) do
-            missing[#missing + 1] = not is_bound[ip .. " " .. port] and port or nil
+            if not is_bound[ip .. " " .. port] then
+                table.insert(missing, port)
+            end
         end
         if missing[1] and not bound.missing then
             bound.missing = ("not bound to %s: %s"):format(ip, table.concat(missing, ", "))
@@ -112,12 +121,14 @@ function bindings.check_sites(node)
     end
     for _, one in ipairs(list) do
         local at = one:match "^(.*):%d+:[^:]*$" or one
-        if not ALL_ADDRESSES[at] and not list_floating_ips()[at:gsub("^%[(.*)%]$", "%1")] then
+        if not ALL_ADDRESSES[at] and not tables.contains(list_floating_ips(), strip_brackets(at)) then
             return false, "bound to " .. one
         end
     end
-    return #list > 0, #list == 0 and ("no IIS site in the application pool %s has a binding"):format(pool)
-        or table.concat(list, ", "), list
+    if #list == 0 then
+        return false, ("no IIS site in the application pool %s has a binding"):format(pool), list
+    end
+    return true, table.concat(list, ", "), list
 end
 
 return bindings

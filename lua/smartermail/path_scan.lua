@@ -12,14 +12,32 @@ local SLICE = 4096 -- bytes that are scanned between two sleeps; a sleep resets 
 local OTHERS_MAX = 100
 local ENTITIES = { amp = "&", apos = "'", quot = '"', lt = "<", gt = ">" }
 local ESCAPES = { ["\\"] = "\\", ["/"] = "/" }
+local HIGH_BYTE = { ["\xFE\xFF"] = 1, ["\xFF\xFE"] = 2 } -- its index in a UTF-16 code unit, by byte order mark
+
+-- Patterns that capture the position and the text of an absolute path.
+local WINDOWS_PATH = '()%f[%w_./\\-](%a:[/\\][^%c"<>|?*:;,]*)'
+local LINUX_PATH = '()(/[^%c"<>|?*:;,]+)'
 
 local function decode_utf16(bytes, high)
-    return (bytes:gsub("..", function(pair) return utf8.char(pair:byte(high) << 8 | pair:byte(3 - high)) end))
+    local low = 3 - high
+    local function decode_unit(pair)
+        return utf8.char(pair:byte(high) << 8 | pair:byte(low))
+    end
+    return (bytes:gsub("..", decode_unit))
 end
 
+-- Returns the character for "amp", "#38" or "#x26"; nil for an invalid entity.
 local function decode_xml_entity(name)
-    local code = tonumber(name:match "^#(%d+)$" or "0" .. (name:match "^#(x%x+)$" or "x"))
-    return ENTITIES[name] or code and code > 0 and code <= 0x10FFFF and utf8.char(code) or nil
+    local code
+    if name:find "^#%d+$" then
+        code = tonumber(name:sub(2))
+    elseif name:find "^#x%x+$" then
+        code = tonumber(name:sub(3), 16)
+    end
+    if code and code > 0 and code <= 0x10FFFF then
+        return utf8.char(code)
+    end
+    return ENTITIES[name]
 end
 
 local function decode_json_escape(letter, digits)
@@ -29,16 +47,25 @@ local function decode_json_escape(letter, digits)
     return (ESCAPES[letter] or "\n") .. digits
 end
 
+local function unescape(value, is_xml)
+    if is_xml then
+        return (value:gsub("&(#?%w+);", decode_xml_entity))
+    end
+    return (value:gsub("\\(.)(%x?%x?%x?%x?)", decode_json_escape))
+end
+
 -- Returns, for each position in `value`, the longest path rewrite rule that matches whole path components there.
 local function match_rules(value, rules)
-    local slashed, matches = value:gsub("\\", "/"), {}
+    local slashed = value:gsub("\\", "/")
+    local matches = {}
     for _, rule in ipairs(rules) do
         local text = rule.exact and slashed or slashed:lower()
         local first, last = text:find(rule.prefix, 1, true)
         while first do
             local begins = not text:sub(first - 1, first):find "^[%w_./-]." and text:sub(first - 1, first) ~= ":/"
             local ends = text:find("^%s*$", last + 1) or text:find("^[%c/\"'<>|?*:;,)}%]]", last + 1)
-            if begins and ends and #rule.prefix >= #(matches[first] or rule).prefix then
+            local is_longest = not matches[first] or #rule.prefix >= #matches[first].prefix
+            if begins and ends and is_longest then
                 matches[first] = rule
             end
             first, last = text:find(rule.prefix, first + 1, true)
@@ -50,13 +77,17 @@ end
 local function scan_value(scan, value)
     local matches = match_rules(value, scan.rules)
     for _, rule in pairs(matches) do
-        scan.old = scan.old + (rule.old and 1 or 0)
+        if rule.old then
+            scan.old = scan.old + 1
+        end
     end
-    local absolute = scan.windows and '()%f[%w_./\\-](%a:[/\\][^%c"<>|?*:;,]*)' or '()(/[^%c"<>|?*:;,]+)'
-    for at, path in value:gmatch(absolute) do
+    for at, path in value:gmatch(scan.windows and WINDOWS_PATH or LINUX_PATH) do
         path = path:match "^.*[^ ]"
-        if not matches[at] and (scan.windows or at == 1) and not scan.seen[path] and #scan.others < OTHERS_MAX then
-            scan.others[#scan.others + 1], scan.seen[path] = path, true
+        local is_absolute = scan.windows or at == 1
+        local is_new = not matches[at] and not scan.seen[path]
+        if is_absolute and is_new and #scan.others < OTHERS_MAX then
+            table.insert(scan.others, path)
+            scan.seen[path] = true
         end
     end
 end
@@ -67,19 +98,25 @@ local function scan_chunk(scan, text)
     if scan.xml then
         text = text:gsub("<!%-%-.-%-%->", "")
         local comment = text:find("<!--", 1, true)
-        if comment then
-            text, rest = text:sub(1, comment), "<!--" .. text:sub(comment + 4):sub(-2)
+        if comment then -- The comment ends in a later chunk. Its last two bytes may be the start of "-->".
+            rest = "<!--" .. text:sub(comment + 4):sub(-2)
+            text = text:sub(1, comment)
         end
     end
     local last = text:match '^.*()[<"]' or 1
-    text, rest = text:sub(1, last - 1), rest ~= "" and rest or text:sub(last, last + SLICE)
-    if scan.xml then
-        text = text:gsub("</", "<"):gsub("<!%[CDATA%[", "<"):gsub("%]%]>", ">"):gsub("='([^'<]*)'", '"%1"')
+    if rest == "" then
+        rest = text:sub(last, last + SLICE)
+    end
+    text = text:sub(1, last - 1)
+    if scan.xml then -- Reduce the markup, so that only <, > and " delimit values.
+        text = text:gsub("</", "<")
+        text = text:gsub("<!%[CDATA%[", "<")
+        text = text:gsub("%]%]>", ">")
+        text = text:gsub("='([^'<]*)'", '"%1"')
     end
     for value in text:gmatch '[^<>"]+' do
         if value:find "[/\\&]" then
-            scan_value(scan, (value:gsub(scan.xml and "&(#?%w+);" or "\\(.)(%x?%x?%x?%x?)",
-                scan.xml and decode_xml_entity or decode_json_escape)))
+            scan_value(scan, unescape(value, scan.xml))
         end
     end
     return rest
@@ -89,8 +126,12 @@ local function compile_rules(rules)
     local compiled = {}
     for _, rule in ipairs(rules) do
         for i, path in ipairs { rule.from, rule.to } do
-            local exact, prefix = path:find "^/[^/]" ~= nil, path:gsub("\\", "/"):gsub("(.)/+$", "%1")
-            compiled[#compiled + 1] = { prefix = exact and prefix or prefix:lower(), exact = exact, old = i == 1 }
+            local exact = path:find "^/[^/]" ~= nil -- Only Linux paths are case-sensitive.
+            local prefix = path:gsub("\\", "/"):gsub("(.)/+$", "%1")
+            if not exact then
+                prefix = prefix:lower()
+            end
+            table.insert(compiled, { prefix = prefix, exact = exact, old = i == 1 })
         end
     end
     return compiled
@@ -105,18 +146,23 @@ end
 ---@return string? why
 function path_scan.scan_file(node, path, rules)
     local scan = { rules = compile_rules(rules), windows = remote.is_windows(node), old = 0, others = {}, seen = {} }
-    local at, rest, high = 0, "", nil
+    local at = 0
+    local rest = ""
+    local high_byte -- nil for UTF-8
     repeat
         local piece, size = files.read_chunk(node, path, at)
         if not piece then
             return nil, size
         elseif at == 0 then
-            high = piece:sub(1, 2) == "\xFF\xFE" and 2 or piece:sub(1, 2) == "\xFE\xFF" and 1
+            high_byte = HIGH_BYTE[piece:sub(1, 2)]
             scan.xml = piece:sub(1, SLICE):match '[<{["]' == "<"
         end
         for first = 1, #piece, SLICE do
             local slice = piece:sub(first, first + SLICE - 1)
-            rest = scan_chunk(scan, rest .. (high and decode_utf16(slice, high) or slice))
+            if high_byte then
+                slice = decode_utf16(slice, high_byte)
+            end
+            rest = scan_chunk(scan, rest .. slice)
             sleep(0.001)
         end
         at = at + #piece

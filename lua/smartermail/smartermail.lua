@@ -44,12 +44,19 @@ local SETTINGS = {
 ---@param rules table<string, any>  as for settings.declare
 function smartermail.declare_settings(rules)
     local on_windows = rules.service ~= nil
-    settings.declare(tables.merge(tables.merge({ -- Where the files are before the migration to the share.
-        service_folder = settings.path(on_windows and "C:\\Program Files (x86)\\SmarterTools\\SmarterMail\\Service"
-            or "/etc/smartermail"),
-        mail_folder    = settings.path(on_windows and "C:\\SmarterMail" or "/var/lib/smartermail"),
-        grant          = on_windows and settings.optional "string" or nil, -- accounts that may write the shared files
-    }, SETTINGS), rules))
+    local all = {}
+    -- The two folders are where the files are before the migration to the share.
+    if on_windows then
+        all.service_folder = settings.path "C:\\Program Files (x86)\\SmarterTools\\SmarterMail\\Service"
+        all.mail_folder = settings.path "C:\\SmarterMail"
+        all.grant = settings.optional "string" -- accounts that may write the shared files
+    else
+        all.service_folder = settings.path "/etc/smartermail"
+        all.mail_folder = settings.path "/var/lib/smartermail"
+    end
+    tables.merge(all, SETTINGS)
+    tables.merge(all, rules)
+    settings.declare(all)
 end
 
 --- Adds SmarterMail's preflight checks, the columns of `baton status --servers`, and the steps of `baton init` and
@@ -57,23 +64,36 @@ end
 ---@param spec PolicySpec
 ---@return PolicySpec
 function smartermail.with_tools(spec)
-    local set, checks, of_kind = values, require "smartermail_checks", {}
+    local checks = require "smartermail_checks"
+    local of_kind = {}
     for _, r in ipairs(spec.resources) do
         of_kind[r.kind] = of_kind[r.kind] or r
     end
     local installation = {
-        start = spec.resources, mail = of_kind.service or of_kind.unit, web = of_kind["iis-pool"],
-        cluster = of_kind.nlb, address = of_kind.address, ports = smartermail.mail_ports(set), api = set,
-        early = of_kind.unit and set.order == "service-first", apart = of_kind.nlb and set.share_every == 0,
-        old_paths = { set.mail_folder, table.unpack(set.old_paths) },
+        start = spec.resources,
+        mail = of_kind.service or of_kind.unit,
+        web = of_kind["iis-pool"],
+        cluster = of_kind.nlb,
+        address = of_kind.address,
+        ports = smartermail.mail_ports(values),
+        api = values,
+        early = of_kind.unit and values.order == "service-first",
+        apart = of_kind.nlb and values.share_every == 0,
+        old_paths = { values.mail_folder, table.unpack(values.old_paths) },
     }
     for _, name in ipairs { "interface", "service_folder", "mail_folder", "grant", "failover_file", "local_paths",
         "licence_days", "licence_until", "copy_deadline" } do
-        installation[name] = set[name]
+        installation[name] = values[name]
     end
-    spec.checks, spec.cluster = checks.checks(installation), checks.columns(installation)
-    local steps = migrating and require("smartermail_setup").steps(installation) or {}
-    spec.init, spec.migrate, spec.clean = steps.init, steps.migrate, steps.clean
+    spec.checks = checks.checks(installation)
+    spec.cluster = checks.columns(installation)
+    local steps = {}
+    if migrating then
+        steps = require("smartermail_setup").steps(installation)
+    end
+    spec.init = steps.init
+    spec.migrate = steps.migrate
+    spec.clean = steps.clean
     return spec
 end
 
@@ -104,7 +124,10 @@ end
 ---@param port integer
 ---@return Probe? probe  nil if the port is 0
 function smartermail.port_probe(kind, port)
-    return port > 0 and probe[kind] { port = port, via = choose_address() } or nil
+    if port <= 0 then
+        return nil
+    end
+    return probe[kind] { port = port, via = choose_address() }
 end
 
 --- Returns the mail ports that are probed. The web port is left out, because IIS has its own bindings.
@@ -126,8 +149,10 @@ end
 function smartermail.tls_ports(set)
     local list = {}
     for port in tostring(set.tls_ports):gmatch "[^,%s]+" do
-        list[#list + 1] = port:find "^%d+$" and tonumber(port)
-            or error(('tls_ports: %q is not a port; write them like "465, 993"'):format(port), 0)
+        if not port:find "^%d+$" then
+            error(('tls_ports: %q is not a port; write them like "465, 993"'):format(port), 0)
+        end
+        table.insert(list, tonumber(port))
     end
     return list
 end
@@ -144,7 +169,22 @@ local LOGIN_REFUSED = { [400] = true, [401] = true, [403] = true, [429] = true }
 local API_TIMEOUT = 5 -- seconds for one request
 
 local function get_api_host(node)
-    return group.floating and group.floating:match("^[^/]*") or node.address
+    if group.floating then
+        return group.floating:match "^[^/]*"
+    end
+    return node.address
+end
+
+-- Returns the access token in the response to a login, or nil.
+local function parse_token(result)
+    if result.out == "yes" then
+        return "simulated"
+    end
+    local answer = result.ok and json.parse(result.out)
+    if type(answer) == "table" and type(answer.accessToken) == "string" then
+        return answer.accessToken
+    end
+    return nil
 end
 
 -- Returns a function that sends API requests; all API probes share it and its token. Each request has `query` for the
@@ -154,11 +194,15 @@ local function new_api_client(set)
         return nil
     end
     local secret_name = secret(set.api_secret)
-    local token, until_time, paused_until, refusal = nil, 0, -math.huge, nil
+    local token, refusal
+    local until_time = 0
+    local paused_until = -math.huge
 
     local function send_api_request(node, path, fields)
-        fields.url, fields.connect_to = set.api_url:gsub("/+$", "") .. "/api/v1/" .. path, get_api_host(node)
-        fields.ca_file, fields.timeout = set.api_ca_file, API_TIMEOUT
+        fields.url = set.api_url:gsub("/+$", "") .. "/api/v1/" .. path
+        fields.connect_to = get_api_host(node)
+        fields.ca_file = set.api_ca_file
+        fields.timeout = API_TIMEOUT
         return http(fields)
     end
 
@@ -171,11 +215,11 @@ local function new_api_client(set)
             body = ('{"username":%s,"password":"{{secret}}"}'):format(json.quote(set.api_user)),
             body_secret = secret_name, query = "api.up",
         })
-        local answer = result.out == "yes" and { accessToken = "simulated" } or result.ok and json.parse(result.out)
-        token = type(answer) == "table" and type(answer.accessToken) == "string" and answer.accessToken or nil
+        token = parse_token(result)
         until_time = now() + TOKEN_LIFE
         refusal = result.ok and "the login response has no access token" or result.detail
-        if not token and (result.ok or LOGIN_REFUSED[result.code]) then
+        local was_login_checked = result.ok or LOGIN_REFUSED[result.code]
+        if was_login_checked and not token then
             paused_until = now() + LOGIN_PAUSE
         end
         return token ~= nil, refusal
@@ -214,8 +258,10 @@ local function make_services_evaluator(wanted)
         end
         local down, off = {}, {}
         for name, runs in pairs(listed) do
-            local list = tables.contains(wanted, name) and down or off
-            list[#list + 1] = runs ~= true and name or nil
+            if runs ~= true then
+                local list = tables.contains(wanted, name) and down or off
+                table.insert(list, name)
+            end
         end
         for _, name in ipairs(wanted) do
             if listed[name] == nil then
@@ -234,30 +280,38 @@ end
 -- Returns a parser of the API's message counts. It fails if the spool has grown by more than `growth` messages in the
 -- last `over` seconds, and was never below the initial count in that time.
 local function make_spool_evaluator(growth, over)
-    local samples, node_name = {}, nil
+    local samples = {}
+    local node_name
 
     return function(answer, node)
         if type(answer.counts) ~= "table" then
             return nil, "the API gives no message count"
         end
-        local count, at = 0, now()
+        local at = now()
+        local count = 0
         for name, n in pairs(answer.counts) do
             local is_limit = tostring(name):lower():find "limit" -- the counts include "spool_limit": 50000
-            count = count + (math.type(n) and not is_limit and math.tointeger(math.floor(n)) or 0)
+            if math.type(n) and not is_limit then
+                count = count + (math.tointeger(math.floor(n)) or 0)
+            end
         end
         if node_name ~= node.name then
-            samples, node_name = {}, node.name
+            samples = {}
+            node_name = node.name
         end
         samples[#samples + 1] = { at = at, count = count }
         while samples[2] and samples[2].at <= at - over do
             table.remove(samples, 1)
         end
-        local first, least = samples[1], count
+        local first = samples[1]
+        local least = count
         for _, sample in ipairs(samples) do
             least = math.min(least, sample.count)
         end
         local words = ("%d messages in the spool"):format(count)
-        if first.at <= at - over and least >= first.count and count - first.count > growth then
+        local covers_period = first.at <= at - over
+        local has_grown = least >= first.count and count - first.count > growth
+        if covers_period and has_grown then
             return false, ("%s, %d more than %s ago"):format(words, count - first.count, seconds(at - first.at)), count
         end
         return true, words, count
@@ -272,14 +326,18 @@ local function days_since_1970(year, month, day)
     return 365 * year + year // 4 - year // 100 + year // 400 + (153 * (month - 3) + 2) // 5 + day - 719469
 end
 
--- Returns the days from now to the date at the start of `text`; nil if there is no valid date.
-local function days_until(text)
-    local year, month, day = text:match "^(%d%d%d%d)%-(%d%d)%-(%d%d)"
-    year, month, day = tonumber(year), tonumber(month), tonumber(day)
-    if year and month >= 1 and month <= 12 and day >= 1
-        and days_since_1970(year, month, day) < days_since_1970(year, month + 1, 1) then
-        return days_since_1970(year, month, day) - math.floor(wall() / 86400)
+-- Returns the days from 1970-01-01 to a date such as "2027-06-30"; nil if the date is invalid.
+local function parse_date(text)
+    local year, month, day = text:match "^(%d%d%d%d)%-(%d%d)%-(%d%d)$"
+    if not year then
+        return nil
     end
+    year, month, day = tonumber(year), tonumber(month), tonumber(day)
+    local month_length = days_since_1970(year, month + 1, 1) - days_since_1970(year, month, 1)
+    if month < 1 or month > 12 or day < 1 or day > month_length then
+        return nil
+    end
+    return days_since_1970(year, month, day)
 end
 
 -- Wraps `query` so that it logs an alert when it begins to fail, and once a day while it fails.
@@ -287,9 +345,10 @@ local function add_failure_alert(what, query)
     local alerted
     return function(node)
         local passed, detail, value = query(node)
+        local is_due = not alerted or now() - alerted >= 86400
         if passed then
             alerted = nil
-        elseif passed == false and (not alerted or now() - alerted >= 86400) then
+        elseif passed == false and is_due then
             alerted = now()
             log("alert", ("%s on %s: %s"):format(what, node.name, detail))
         end
@@ -297,14 +356,17 @@ local function add_failure_alert(what, query)
     end
 end
 
--- ---- The API probes
+-- ---- The API probes --------------------------------------------------------------------------
 
 --- Returns the days from now to a date. Raises an error about the setting licence_until if the date is invalid.
 ---@param date string  "2027-06-30"
 ---@return integer
 function smartermail.days_until(date)
-    return #date == 10 and days_until(date)
-        or error(("licence_until: %q is not a valid date; write it like 2027-06-30"):format(date), 0)
+    local days = parse_date(date)
+    if not days then
+        error(("licence_until: %q is not a valid date; write it like 2027-06-30"):format(date), 0)
+    end
+    return days - math.floor(wall() / 86400)
 end
 
 --- Returns the API probes of the active node: `api` (SmarterMail's services run) and `spool` (it does not grow),
@@ -326,13 +388,14 @@ function smartermail.api_probes(set)
             run = run, warn_only = warn_only }
     end
 
-    local probes = { api = make_api_probe(make_api_query("services", "api.running",
-        make_services_evaluator(tables.split_at_commas(tostring(set.api_services or ""))))) }
+    local wanted = tables.split_at_commas(tostring(set.api_services or ""))
+    local query_services = make_api_query("services", "api.running", make_services_evaluator(wanted))
+    local probes = { api = make_api_probe(query_services) }
     probes.api.tests = "SmarterMail's API reports no stopped service"
     if set.spool_growth > 0 then
-        probes.spool = make_api_probe(add_failure_alert("the spool grows",
-            make_api_query("spool-message-counts", "spool.short",
-                make_spool_evaluator(set.spool_growth, set.spool_over))), true)
+        local evaluate = make_spool_evaluator(set.spool_growth, set.spool_over)
+        local query_spool = make_api_query("spool-message-counts", "spool.short", evaluate)
+        probes.spool = make_api_probe(add_failure_alert("the spool grows", query_spool), true)
         probes.spool.tests = "the spool is not growing too long"
     end
     return probes

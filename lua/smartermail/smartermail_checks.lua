@@ -11,6 +11,7 @@ local remote            = require "remote"
 local resource          = require "resource"
 local smartermail       = require "smartermail"
 local smartermail_files = require "smartermail_files"
+local tables            = require "tables"
 local windows           = require "windows"
 
 local smartermail_checks = {}
@@ -30,7 +31,7 @@ local smartermail_checks = {}
 ---@field apart? boolean  Baton's login sessions on the servers can't access the share, so the share checks are skipped
 ---@field licence_days number
 ---@field licence_until? string the licence's end: "2027-06-30"
----@field api table             the result of smartermail.read_settings
+---@field api table             the values of the policy's settings
 
 -- Several checks of a node need the same query, so its result is cached for this many seconds, and concurrent callers
 -- wait for the first. The time is short, so that the next preflight gets a fresh result.
@@ -48,7 +49,11 @@ local function cache_per_node(query)
             entry = { busy = true, at = now() }
             cache[node.name] = entry
             entry.output = table.pack(query(node))
-            entry.busy, entry.at = false, entry.output[1] ~= nil and now() or -CACHE_SECONDS
+            entry.busy = false
+            entry.at = now()
+            if entry.output[1] == nil then -- An error expires at once.
+                entry.at = -CACHE_SECONDS
+            end
         end
         return table.unpack(entry.output, 1, entry.output.n)
     end
@@ -75,9 +80,12 @@ local function check_failover_json(node, found)
     if not found.lines then
         return true, "not checked: this version has JSON settings, whose failover format is not documented"
     end
-    return #found.lines == 0, #found.lines == 0 and found.path or table.concat(found.lines, "; "),
-        ("Baton does not write %s: edit it on %s when `baton init` or `baton migrate` asks you to")
-            :format(found.path, node.name)
+    local advice = ("Baton does not write %s: edit it on %s when `baton init` or `baton migrate` asks you to")
+        :format(found.path, node.name)
+    if #found.lines > 0 then
+        return false, table.concat(found.lines, "; "), advice
+    end
+    return true, found.path, advice
 end
 
 local function add_failover_checks(spec, add)
@@ -103,30 +111,38 @@ local function add_failover_checks(spec, add)
                 return false, path .. " does not exist", advice
             end
             local lines, why = smartermail_files.diff_xml_settings(node, text)
-            if not lines or #lines > 0 then
-                return false, lines and table.concat(lines, "; ") or why, advice
+            if not lines then
+                return false, why, advice
+            elseif #lines > 0 then
+                return false, table.concat(lines, "; "), advice
             end
             return true, smartermail_files.shared_service_path(node)
         end) }
 
     add { name = "failover-same", title = "failoverConfig.xml is the same on all servers", on = "group", timeout = 90,
         run = function()
-            local first, others = group.nodes[1], {}
+            local first = group.nodes[1]
+            local others = {}
             local wanted, why = read_failover(first)
             for i = 2, #group.nodes do
                 local text, failed = read_failover(group.nodes[i])
-                if not wanted or not text then
-                    return nil, wanted and failed or why
+                if not wanted then
+                    return nil, why
+                elseif not text then
+                    return nil, failed
                 elseif type(text) == "table" and type(wanted) == "table" then
                     return true, "not needed: this version has JSON settings"
                 elseif text ~= wanted then
                     others[#others + 1] = group.nodes[i].name
                 end
             end
-            return #others == 0, #others == 0 and "identical"
-                or ("not as on %s: %s"):format(first.name, table.concat(others, ", ")),
-                #others > 0 and ("copy %s from %s to %s"):format(smartermail_files.failover_xml_path(first, spec),
-                    first.name, table.concat(others, ", ")) or nil
+            if #others == 0 then
+                return true, "identical"
+            end
+            local names = table.concat(others, ", ")
+            local path = smartermail_files.failover_xml_path(first, spec)
+            return false, ("not as on %s: %s"):format(first.name, names),
+                ("copy %s from %s to %s"):format(path, first.name, names)
         end }
 end
 
@@ -180,7 +196,7 @@ local function scan_system_files(node, folder, count)
         if not own then
             return nil, unseen
         end
-        table.move(own, 1, #own, #found.own + 1, found.own)
+        found.own = tables.join(found.own, own)
     end
     return found
 end
@@ -294,64 +310,82 @@ local function check_nlb_mode(facts)
 end
 
 local function list_client_ports(spec)
-    local list = smartermail.tls_ports(spec.api)
-    table.move(spec.ports, 1, #spec.ports, #list + 1, list)
-    list[#list + 1] = spec.api.web_port > 0 and spec.api.web_port or nil
+    local list = tables.join(smartermail.tls_ports(spec.api), spec.ports)
+    if spec.api.web_port > 0 then
+        table.insert(list, spec.api.web_port)
+    end
     table.sort(list)
     return list
 end
 
--- Checks that the NLB port rules pass each wanted TCP port. A rule that is disabled or for UDP only does not count.
+-- Returns true if an NLB port rule passes the TCP port. A rule that is disabled or for UDP only does not.
+local function passes_port(rule, port)
+    local first, last = rule[1]:match "(%d+)%-(%d+)"
+    local mode = (rule[2] or ""):lower()
+    local protocol = (rule[3] or ""):lower()
+    local is_in_range = port >= tonumber(first) and port <= tonumber(last)
+    return is_in_range and mode ~= "disabled" and protocol ~= "udp"
+end
+
 local function check_nlb_ports(facts, wanted)
     local missing = {}
     for _, port in ipairs(wanted) do
-        local is_covered = false
-        for _, rule in ipairs(facts.rule) do
-            local first, last = rule[1]:match "(%d+)%-(%d+)"
-            is_covered = is_covered or port >= tonumber(first) and port <= tonumber(last)
-                and (rule[2] or ""):lower() ~= "disabled" and (rule[3] or ""):lower() ~= "udp"
+        if not tables.find(facts.rule, function(rule) return passes_port(rule, port) end) then
+            table.insert(missing, port)
         end
-        missing[#missing + 1] = not is_covered and port or nil
     end
-    return #missing == 0, missing[1] and "no rule passes TCP port " .. table.concat(missing, ", ")
-        or table.concat(wanted, ", ")
+    if #missing > 0 then
+        return false, "no rule passes TCP port " .. table.concat(missing, ", ")
+    end
+    return true, table.concat(wanted, ", ")
 end
 
 local function check_nlb_addresses(facts)
-    local has, missing = {}, {}
-    for i, vip in ipairs(facts.vip) do
-        has[i], has[vip[1]:lower()] = vip[1], true
-    end
+    local ips = tables.list_field(facts.vip, 1)
+    local missing = {}
     for _, one in ipairs(group.addresses) do
-        missing[#missing + 1] = not has[one.ip] and one.ip or nil
+        if not tables.find(ips, function(ip) return ip:lower() == one.ip end) then
+            table.insert(missing, one.ip)
+        end
     end
-    local found = table.concat(has, ", ")
-    return #missing == 0, missing[1] and ("%s, not %s"):format(found, table.concat(missing, ", ")) or found
+    local found = table.concat(ips, ", ")
+    if #missing > 0 then
+        return false, ("%s, not %s"):format(found, table.concat(missing, ", "))
+    end
+    return true, found
+end
+
+local function is_ipv4(ip)
+    return ip:find "^[%d.]+$" ~= nil
 end
 
 local function format_ipv4_netmask(prefix_length)
-    local bits = 0xFFFFFFFF << 32 - tonumber(prefix_length)
+    local bits = 0xFFFFFFFF << (32 - tonumber(prefix_length))
     return ("%d.%d.%d.%d"):format(bits >> 24 & 255, bits >> 16 & 255, bits >> 8 & 255, bits & 255)
 end
 
 -- Each IPv4 address of the cluster must have the mask of one of the server's own addresses on that interface.
 local function check_subnet_masks(facts)
-    local is_vip, own = {}, {}
-    for _, vip in ipairs(facts.vip) do
-        is_vip[vip[1]] = true
-    end
+    local cluster_ips = tables.list_field(facts.vip, 1)
+    local own_lengths = {}
     for _, address in ipairs(facts.address) do
-        if not is_vip[address[1]] and address[1]:find "^[%d.]+$" and tonumber(address[2]) then
-            own[1], own[address[2]] = own[1] or address[2], true
+        local ip, length = table.unpack(address)
+        if is_ipv4(ip) and tonumber(length) and not tables.contains(cluster_ips, ip) then
+            table.insert(own_lengths, length)
         end
     end
-    for _, vip in ipairs(own[1] and facts.vip or {}) do
-        if vip[1]:find "^[%d.]+$" and not own[vip[2]] then
+    if #own_lengths == 0 then
+        return true, "the interface has no IPv4 address of its own"
+    end
+    local own_mask = format_ipv4_netmask(own_lengths[1])
+    for _, vip in ipairs(facts.vip) do
+        local ip, length = table.unpack(vip)
+        if is_ipv4(ip) and not tables.contains(own_lengths, length) then
             return false, ("%s has the subnet mask %s, but the server has %s")
-                :format(vip[1], format_ipv4_netmask(vip[2]), format_ipv4_netmask(own[1]))
+                :format(ip, format_ipv4_netmask(length), own_mask)
         end
     end
-    return true, own[1] and format_ipv4_netmask(own[1]) or "the interface has no IPv4 address of its own"
+    return true, own_mask
 end
 
 local function add_nlb_checks(spec, add)
@@ -359,15 +393,18 @@ local function add_nlb_checks(spec, add)
     local function format_nlb_advice(node, what)
         return ("in Network Load Balancing Manager, on %s: %s"):format(node.name, what)
     end
+    local function add_nlb_check(name, title, run)
+        add { name = "nlb-" .. name, title = title, timeout = 60, run = make_check(read_facts, run) }
+    end
     local function add_node_check(name, title, what, run)
-        add { name = "nlb-" .. name, title = title, timeout = 60,
-              run = make_check(read_facts, function(node, facts)
+        add_nlb_check(name, title, function(node, facts)
             if not facts[name] then
                 return report_missing_property(what)
             end
-            return run(node, facts[name], ("on %s: Set-NlbClusterNode -InterfaceName %s ")
-                :format(node.name, powershell.quote(facts.interface)))
-        end) }
+            local set_command = ("on %s: Set-NlbClusterNode -InterfaceName %s ")
+                :format(node.name, powershell.quote(facts.interface))
+            return run(node, facts[name], set_command)
+        end)
     end
 
     add_node_check("mode", "the cluster's operation mode is Multicast", "MulticastSupportEnabled of an NLB cluster",
@@ -376,11 +413,10 @@ local function add_nlb_checks(spec, add)
                 "Cluster Properties, Cluster Parameters; or: Get-NlbCluster | Set-NlbCluster -OperationMode Multicast")
         end)
     local function add_cluster_check(name, title, evaluate, advice)
-        add { name = "nlb-" .. name, title = title, timeout = 60,
-              run = make_check(read_facts, function(node, facts)
+        add_nlb_check(name, title, function(node, facts)
             local passed, detail = evaluate(facts)
             return passed, detail, format_nlb_advice(node, advice)
-        end) }
+        end)
     end
     local wanted = list_client_ports(spec)
     add_cluster_check("address", "the NLB cluster has the clients' address", check_nlb_addresses,
@@ -395,14 +431,16 @@ local function add_nlb_checks(spec, add)
         'Port Rules, Edit, Port range. If clients do not use a port: <set name="tls_ports" value="…"/>, or 0 for '
         .. "smtp_port and the like")
     add_node_check("initial", "the initial host state is Stopped", "ClusterModeOnStart of an NLB node",
-        function(_, initial, set)
-            return initial:lower() == "stopped", initial, set .. "-InitialHostState Stopped"
+        function(_, initial, set_command)
+            return initial:lower() == "stopped", initial, set_command .. "-InitialHostState Stopped"
         end)
     add_node_check("priority", "the NLB host priority matches the server's position in the group",
-        "HostPriority of an NLB node", function(node, priority, set)
-            local passed = tonumber(priority) == node.index
-            return passed, passed and priority or ("%s, not %d"):format(priority, node.index),
-                set .. "-HostPriority " .. node.index
+        "HostPriority of an NLB node", function(node, priority, set_command)
+            local advice = set_command .. "-HostPriority " .. node.index
+            if tonumber(priority) ~= node.index then
+                return false, ("%s, not %d"):format(priority, node.index), advice
+            end
+            return true, priority, advice
         end)
 end
 
@@ -412,21 +450,31 @@ local function check_iis_bindings(node, set)
     if not passed then
         return passed, detail, ("on %s, in IIS Manager: Sites, SmarterMail, Bindings: %s"):format(node.name,
             bindings.format_floating_ips())
+    elseif set.web_port == 0 then
+        return true, detail
     end
+    local web_host = (set.web_host or ""):lower()
     local best_port, best_host
     for _, binding in ipairs(list) do
         local port, host = binding:match ":(%d+):([^:]*)$"
-        if set.web_port == 0 or tonumber(port) == set.web_port
-            and (host == "" or host:lower() == (set.web_host or ""):lower()) then
-            return true, detail
-        elseif not best_port or tonumber(port) == set.web_port then
+        if tonumber(port) == set.web_port then
+            if host == "" or host:lower() == web_host then
+                return true, detail
+            end
+            best_port, best_host = set.web_port, host
+        elseif not best_port then
             best_port, best_host = tonumber(port), host
         end
     end
     local setting = '<set name="%s" value="%s"/>'
-    return false, "the web probe matches none of the site's bindings: " .. detail, "add to the group's <policy>: "
-        .. (best_host ~= "" and setting:format("web_host", best_host) or "")
-        .. (best_port ~= set.web_port and setting:format("web_port", best_port) or "")
+    local advice = "add to the group's <policy>: "
+    if best_host ~= "" then
+        advice = advice .. setting:format("web_host", best_host)
+    end
+    if best_port ~= set.web_port then
+        advice = advice .. setting:format("web_port", best_port)
+    end
+    return false, "the web probe matches none of the site's bindings: " .. detail, advice
 end
 
 local function check_iis_module(node)
@@ -484,9 +532,11 @@ local function add_linux_checks(spec, add)
                     local family = one.ip:find(":", 1, true) and "ipv6" or "ipv4"
                     passed, detail = run_check_script(node, NONLOCAL, "ip_nonlocal_bind = 1", "ip_nonlocal_bind = 0",
                         family)
-                    if not passed then
-                        return passed, detail, passed == false and ("on %s: echo net.%s.ip_nonlocal_bind=1 "
-                            .. ">>/etc/sysctl.d/60-baton.conf; sysctl --system"):format(node.name, family) or nil
+                    if passed == false then
+                        return false, detail, ("on %s: echo net.%s.ip_nonlocal_bind=1 "
+                            .. ">>/etc/sysctl.d/60-baton.conf; sysctl --system"):format(node.name, family)
+                    elseif passed == nil then
+                        return nil, detail
                     end
                 end
                 return passed, detail
@@ -495,11 +545,12 @@ local function add_linux_checks(spec, add)
     if group.interface then
         add { name = "interface", title = "the interface for the clients' address exists",
             run = function(node)
-                local passed, detail =
-                    run_check_script(node, LINK, group.interface, group.interface .. " does not exist",
-                    group.interface)
-                return passed, detail, passed == false and ("on %s: ip link; correct interface= of <address>")
-                    :format(node.name) or nil
+                local name = group.interface
+                local passed, detail = run_check_script(node, LINK, name, name .. " does not exist", name)
+                if passed == false then
+                    return false, detail, ("on %s: ip link; correct interface= of <address>"):format(node.name)
+                end
+                return passed, detail
             end }
     end
 end
@@ -553,7 +604,10 @@ function smartermail_checks.columns(spec)
     local function add_state_column(name, title, r, yes, no)
         list[#list + 1] = check { name = name, title = title, run = function(node)
             local passed, detail = resource.is_running(r, node)
-            return passed, passed == nil and detail or passed and yes or no
+            if passed == nil then
+                return nil, detail
+            end
+            return passed, passed and yes or no
         end }
     end
     if spec.cluster then

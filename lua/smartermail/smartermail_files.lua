@@ -24,14 +24,32 @@ end
 local function get_required_settings(node)
     return {
         SharedSystemFilesPath = smartermail_files.shared_service_path(node),
-        FailoverIPAddress = group.floating and group.floating:match "^[^/]*" or nil,
+        FailoverIPAddress = group.floating and group.floating:match "^[^/]*",
         IsEnabled = true,
     }
 end
 
 local function format_setting_value(value)
+    if value == nil then
+        return "(none)"
+    end
     local words = { [""] = "(empty)", [true] = "True", [false] = "False" }
-    return value == nil and "(none)" or words[value] or value
+    return words[value] or value
+end
+
+local function format_change(name, current, wanted)
+    return ("%s %s → %s"):format(name, format_setting_value(current), format_setting_value(wanted))
+end
+
+--- Returns true if `path` is the folder itself, or is below it.
+---@param node Node  decides the path syntax
+---@param path string
+---@param folder string
+---@return boolean
+function smartermail_files.is_inside(node, path, folder)
+    path = files.normalize_path(node, path) .. "/"
+    folder = files.normalize_path(node, folder) .. "/"
+    return path:sub(1, #folder) == folder
 end
 
 -- Compares two values of a setting. Paths are normalised first.
@@ -48,18 +66,19 @@ end
 ---@return string[]? lines  one for each difference: "IsEnabled False → True"; nil if the text can't be parsed
 ---@return FailoverSettings|string|nil changes  the required values of the settings that differ, or the error message
 function smartermail_files.diff_xml_settings(node, text)
-    local current, why = {}, nil
+    local current = {}
+    local why
     if text ~= "" then
         current, why = failover_settings(text)
     end
     if not current then
         return nil, why
     end
-    local lines, changes, wanted = {}, {}, get_required_settings(node)
+    local wanted = get_required_settings(node)
+    local lines, changes = {}, {}
     for _, name in ipairs(SETTINGS) do
         if wanted[name] ~= nil and not is_same_value(node, name, current[name], wanted[name]) then
-            lines[#lines + 1] = ("%s %s → %s"):format(name, format_setting_value(current[name]),
-                format_setting_value(wanted[name]))
+            table.insert(lines, format_change(name, current[name], wanted[name]))
             changes[name] = wanted[name]
         end
     end
@@ -73,12 +92,18 @@ end
 ---@return string? why
 function smartermail_files.read_failover_file(node, path)
     local text, why, missing = files.read(node, path)
-    return text or missing and "" or nil, why
+    if missing then
+        return "", why
+    end
+    return text, why
 end
 
 -- Collects the JSON members that have the names in SETTINGS, in any letter case and at any depth.
 local function find_json_settings(value, found)
-    for key, item in pairs(type(value) == "table" and value or {}) do
+    if type(value) ~= "table" then
+        return found
+    end
+    for key, item in pairs(value) do
         for _, name in ipairs(SETTINGS) do
             if type(item) ~= "table" and tostring(key):lower() == name:lower() then
                 found[name] = tostring(item)
@@ -92,27 +117,26 @@ end
 -- Compares JSON failover settings with the required ones. Returns the differences and whether the share is used; nil if
 -- the file lacks IsEnabled or SharedSystemFilesPath.
 local function diff_json_settings(node, text)
-    local found = find_json_settings(json.parse((text:gsub("^\xEF\xBB\xBF", ""))), {})
-    local wanted, lines = get_required_settings(node), {}
-    if not (found.IsEnabled and found.SharedSystemFilesPath) then
+    local without_bom = text:gsub("^\xEF\xBB\xBF", "")
+    local found = find_json_settings(json.parse(without_bom), {})
+    local path = found.SharedSystemFilesPath
+    if not (found.IsEnabled and path) then
         return nil
     end
-    local function is_inside(folder)
-        folder = files.normalize_path(node, folder) .. "/"
-        return (files.normalize_path(node, found.SharedSystemFilesPath) .. "/"):sub(1, #folder) == folder
-    end
+    local wanted = get_required_settings(node)
+    local has_both_addresses = found.FailoverIPAddress and wanted.FailoverIPAddress
     local is_right = {
         IsEnabled = found.IsEnabled:lower() == "true",
-        SharedSystemFilesPath = is_inside(wanted.SharedSystemFilesPath),
-        FailoverIPAddress = not (found.FailoverIPAddress and wanted.FailoverIPAddress)
-            or found.FailoverIPAddress == wanted.FailoverIPAddress,
+        SharedSystemFilesPath = smartermail_files.is_inside(node, path, wanted.SharedSystemFilesPath),
+        FailoverIPAddress = not has_both_addresses or found.FailoverIPAddress == wanted.FailoverIPAddress,
     }
+    local lines = {}
     for _, name in ipairs(SETTINGS) do
-        lines[#lines + 1] = not is_right[name]
-            and ("%s %s → %s"):format(name, format_setting_value(found[name]), format_setting_value(wanted[name]))
-            or nil
+        if not is_right[name] then
+            table.insert(lines, format_change(name, found[name], wanted[name]))
+        end
     end
-    return lines, is_right.IsEnabled and is_inside(group.share)
+    return lines, is_right.IsEnabled and smartermail_files.is_inside(node, path, group.share)
 end
 
 --- Returns the path of failoverConfig.xml.
@@ -134,9 +158,13 @@ local function has_json_settings(node, spec)
     local text, unread = smartermail_files.read_failover_file(node, smartermail_files.failover_xml_path(node, spec))
     if not list or not text then
         return nil, why or unread
+    elseif text ~= "" or #list == 0 then
+        return false
     end
     local names = table.concat(list, "\n"):lower() .. "\n"
-    return text == "" and #list > 0 and (names:find "[\\/]domains%.json\n" ~= nil or not names:find "%.xml\n")
+    local has_json_domains = names:find "[\\/]domains%.json\n" ~= nil
+    local has_xml_file = names:find "%.xml\n" ~= nil
+    return has_json_domains or not has_xml_file
 end
 
 --- Reads the node's failover settings if they are JSON. Waits for the node.
@@ -148,15 +176,19 @@ function smartermail_files.read_json_failover(node, spec)
     if spec.failover_file and not spec.failover_file:lower():find "%.json$" then
         return false
     end
-    local path = spec.failover_file or files.join(node, remote.is_windows(node)
-        and files.join(node, spec.service_folder, "Settings") or spec.service_folder, "failoverConfig.json")
-    local text, why = smartermail_files.read_failover_file(node, path)
-    local is_json = text and (text ~= "" or spec.failover_file ~= nil)
-    if is_json == false then
-        is_json, why = has_json_settings(node, spec)
+    local folder = spec.service_folder
+    if remote.is_windows(node) then
+        folder = files.join(node, folder, "Settings")
     end
-    if not is_json then
-        return is_json, why
+    local path = spec.failover_file or files.join(node, folder, "failoverConfig.json")
+    local text, why = smartermail_files.read_failover_file(node, path)
+    if not text then
+        return nil, why
+    elseif text == "" and not spec.failover_file then
+        local is_json, read_error = has_json_settings(node, spec)
+        if not is_json then
+            return is_json, read_error
+        end
     end
     local lines, uses_share = diff_json_settings(node, text)
     return { path = path, lines = lines, uses_share = uses_share }
@@ -166,7 +198,8 @@ end
 
 -- The files that contain paths: a subfolder of the service folder, and Lua patterns for lower-case file names.
 local SYSTEM_FILES = {
-    { "", { "^domainlist%.xml$", "^mailconfig%.xml$", "%.json$" } }, { "Settings", { "%.json$" } },
+    { patterns = { "^domainlist%.xml$", "^mailconfig%.xml$", "%.json$" } },
+    { subfolder = "Settings", patterns = { "%.json$" } },
 }
 
 --- Returns the rules that rewrite `old_paths` to the share, and leave `local_paths` unchanged.
@@ -196,9 +229,8 @@ function smartermail_files.filter_local_paths(node, paths, service_folder)
         return paths
     end
     local candidates = {}
-    local share = files.normalize_path(node, group.share) .. "/"
     for _, path in ipairs(paths) do
-        if (files.normalize_path(node, path) .. "/"):sub(1, #share) ~= share then
+        if not smartermail_files.is_inside(node, path, group.share) then
             candidates[#candidates + 1] = path
         end
     end
@@ -206,7 +238,10 @@ function smartermail_files.filter_local_paths(node, paths, service_folder)
         return candidates
     end
     local result = node:exec { command = remote.shell(FOLDERS, service_folder, table.unpack(candidates)), timeout = 60 }
-    return result.ok and tables.list_matches(result.out, "[^\n]+") or nil, remote.format_error(result)
+    if not result.ok then
+        return nil, remote.format_error(result)
+    end
+    return tables.list_matches(result.out, "[^\n]+")
 end
 
 --- Formats the advice for paths to a server's local disk, which the other servers can't reach.
@@ -226,14 +261,19 @@ end
 function smartermail_files.list_system_files(node, folder)
     local list = {}
     for _, place in ipairs(SYSTEM_FILES) do
-        local at = place[1] == "" and folder or files.join(node, folder, place[1])
+        local at = folder
+        if place.subfolder then
+            at = files.join(node, folder, place.subfolder)
+        end
         local names, why = files.list(node, at)
         if not names then
             return nil, why
         end
-        for _, pattern in ipairs(place[2]) do
+        for _, pattern in ipairs(place.patterns) do
             for _, name in ipairs(names) do
-                list[#list + 1] = name:lower():find(pattern) and files.join(node, at, name) or nil
+                if name:lower():find(pattern) then
+                    table.insert(list, files.join(node, at, name))
+                end
             end
         end
     end

@@ -10,6 +10,8 @@
 --
 -- Baton does not write the failover settings of a version with JSON settings. For such a version the marker
 -- .baton-in-use is the switch, and the service stays stopped until the administrator has changed the settings.
+--
+-- Checks and actions have three results: true, false, or nil if the outcome is unknown. A message follows.
 
 local bindings          = require "bindings"
 local boot_start        = require "boot_start"
@@ -54,6 +56,11 @@ local SHORT_COPY_SECONDS = 60 -- seconds; if the first copy is faster, a second 
 ---@field mail boolean     true for `migrate`, which also copies the mail data
 ---@field is_unswitched? boolean  SmarterMail has JSON settings, and this run has found that it does not use the share
 ---   yet
+---@field rules { from: string, to: string }[]  the rules that rewrite old paths to the share
+---@field is_xml? boolean  this run has found that the primary has XML settings
+---@field in_use? string   set once this run has found that the service uses the share: the message that says so
+---@field copied_in? number  seconds that the previous copy of the mail took
+---@field is_switch_checked? boolean  the step "failover-checked" has passed, or is not needed
 
 local function has_system_files(ctx, node)
     return shared_folder.has_files(node, ctx.service, { yes = ctx.service .. " has the system files",
@@ -89,10 +96,11 @@ local function run_copy(ctx, node, copy)
         return ok, why
     end
     local done, detail = copy()
-    if done then
-        ok, why = shared_folder.holds_lock(node, ctx.share)
+    if not done then
+        return done, detail
     end
-    if done and ok then
+    ok, why = shared_folder.holds_lock(node, ctx.share)
+    if ok then
         ok, why = shared_folder.is_lock_visible(node, ctx.share)
     end
     if not ok then
@@ -103,11 +111,19 @@ end
 
 -- Returns "same" if two paths name the same folder, "nested" if one contains the other, and otherwise nil.
 local function do_folders_overlap(node, one, other)
-    one, other = files.normalize_path(node, one) .. "/", files.normalize_path(node, other) .. "/"
-    if one == other then
+    local is_one_inside = smartermail_files.is_inside(node, one, other)
+    local is_other_inside = smartermail_files.is_inside(node, other, one)
+    if is_one_inside and is_other_inside then
         return "same"
+    elseif is_one_inside or is_other_inside then
+        return "nested"
     end
-    return (one:sub(1, #other) == other or other:sub(1, #one) == one) and "nested" or nil
+    return nil
+end
+
+-- Returns true if this command copies the mail data: it is `migrate`, and the mail folder is not on the share.
+local function copies_mail(ctx, node)
+    return ctx.mail and not do_folders_overlap(node, ctx.spec.mail_folder, ctx.share)
 end
 
 -- ---- Paths in system files ------------------------------------------------------------------------
@@ -132,19 +148,30 @@ local function list_unrewritten_files(ctx, node, folder)
     local lines = {}
     local done, why = visit_system_files(node, folder, function(path)
         local counts, failed = edits.preview_rewrite(node, path, ctx.rules)
-        if counts and counts.replaced > 0 then
-            lines[#lines + 1] = ("%s: %s: %d %s → %s"):format(node.name, path, counts.replaced,
-                counts.replaced == 1 and "path" or "paths", ctx.share)
+        if not counts then
+            return nil, failed
+        elseif counts.replaced > 0 then
+            local noun = counts.replaced == 1 and "path" or "paths"
+            table.insert(lines, ("%s: %s: %d %s → %s"):format(node.name, path, counts.replaced, noun, ctx.share))
         end
-        return counts and true, failed
+        return true
     end)
-    return done and lines, why
+    if not done then
+        return nil, why
+    end
+    return lines
 end
 
 -- ---- The switch to the share -----------------------------------------------------------------------
 
--- Reads a node's failoverConfig.xml. Returns its text, lines that describe the required changes, and those settings.
-local function diff_failover_xml(ctx, node)
+---@class XmlFailover  a node's failoverConfig.xml
+---@field text string
+---@field lines string[]            describe the required changes
+---@field changes FailoverSettings  the required values of the settings that differ
+---@field uses_share boolean        failover is enabled, with the Service folder on the share
+
+-- Returns the XmlFailover of a node; nil and the reason on an error.
+local function read_failover_xml(ctx, node)
     local path = ctx.failover_file
     local text, why = smartermail_files.read_failover_file(node, path)
     if not text then
@@ -154,7 +181,8 @@ local function diff_failover_xml(ctx, node)
     if not lines then
         return nil, ("%s: %s: %s"):format(node.name, path, changes)
     end
-    return text, lines, changes
+    return { text = text, lines = lines, changes = changes,
+        uses_share = not changes.IsEnabled and not changes.SharedSystemFilesPath }
 end
 
 -- Returns the JsonFailover of `node`, by default the primary; false if the settings are XML; nil on an error.
@@ -170,18 +198,22 @@ end
 -- Returns true if the primary is configured to use the share, even if the share is unreachable now.
 local function is_switched(ctx)
     local found, why = read_failover_json(ctx)
-    if found and not found.uses_share then
+    if found == nil then
+        return nil, why
+    elseif found and found.uses_share then
+        return true
+    elseif found then
         local used, since = shared_folder.is_in_use(ctx.primary, ctx.service)
-        ctx.is_unswitched = used == false or used == nil and ctx.is_unswitched
+        if used ~= nil then
+            ctx.is_unswitched = not used
+        end
         return used, since
-    elseif found ~= false then
-        return found and true, why
     end
-    local text, lines, changes = diff_failover_xml(ctx, ctx.primary)
-    if not text then
-        return nil, lines
+    local xml, read_error = read_failover_xml(ctx, ctx.primary)
+    if not xml then
+        return nil, read_error
     end
-    return not changes.IsEnabled and not changes.SharedSystemFilesPath, table.concat(lines, "; ")
+    return xml.uses_share, table.concat(xml.lines, "; ")
 end
 
 -- Returns true if the final copy of the mail to the share was completed and verified.
@@ -190,8 +222,10 @@ local function was_mail_copied(ctx)
     local text, why, missing = files.read(node, files.join(node, ctx.share, ".baton-proof"))
     if missing then
         return false
+    elseif not text then
+        return nil, why
     end
-    return text and true, why
+    return true
 end
 
 -- Returns nil and an error if the share was in use, but the primary's settings have been switched back by hand. Both
@@ -201,41 +235,51 @@ local function check_switch_intact(ctx)
     if not used then
         return used, since
     end
+    local folder = ctx.mail and ctx.spec.mail_folder or ctx.spec.service_folder
+    local command = ctx.mail and "migrate" or "init"
     return nil, ("%s: %s no longer points to %s, which was in use since %s: both disks may have new mail. To continue "
         .. "with the data on the share, set IsEnabled and SharedSystemFilesPath in that file again; to copy the data "
-        .. "back to %s: baton %s --undo"):format(ctx.primary.name, ctx.failover_file, ctx.service, since,
-        ctx.mail and ctx.spec.mail_folder or ctx.spec.service_folder, ctx.mail and "migrate" or "init")
+        .. "back to %s: baton %s --undo")
+        :format(ctx.primary.name, ctx.failover_file, ctx.service, since, folder, command)
+end
+
+-- Returns true if the mail was copied to the share, or if no shared system file has a path to the old folders.
+local function is_mail_on_share(ctx)
+    local is_copied, why = was_mail_copied(ctx)
+    if is_copied ~= false then
+        return is_copied, why
+    end
+    local left, read_error = list_unrewritten_files(ctx, ctx.primary, ctx.service)
+    if not left then
+        return nil, read_error
+    elseif #left > 0 then
+        return false, table.concat(left, "; ")
+    end
+    return true
 end
 
 -- Returns true if the primary's service uses the data on the share. Nothing may be copied to the share then.
 local function uses_share(ctx)
-    if not ctx.in_use then
-        local ok, why = is_switched(ctx)
-        if ok == false then
-            local left, detail = check_switch_intact(ctx)
-            return left, left == false and why or detail
-        elseif not ok then
-            return ok, why
-        end
-        ok, why = has_system_files(ctx, ctx.primary)
-        local is_copied, read_error = not ctx.mail, nil
-        if ok and ctx.mail then
-            is_copied, read_error = was_mail_copied(ctx)
-        end
-        if not ok or is_copied == nil then
-            return ok and nil, read_error or why
-        end
-        local left, failed = {}, nil
-        if not is_copied then
-            left, failed = list_unrewritten_files(ctx, ctx.primary, ctx.service)
-        end
-        if left == nil then
-            return nil, failed
-        elseif #left > 0 then
-            return false, table.concat(left, "; ")
-        end
-        ctx.in_use = ctx.mail and "mail and settings are on the share, and in use" or "the share is in use"
+    if ctx.in_use then
+        return true, ctx.in_use
     end
+    local ok, why = is_switched(ctx)
+    if ok == false then
+        local was_used, problem = check_switch_intact(ctx)
+        if was_used == nil then
+            return nil, problem
+        end
+    end
+    if ok then
+        ok, why = has_system_files(ctx, ctx.primary)
+    end
+    if ok and ctx.mail then
+        ok, why = is_mail_on_share(ctx)
+    end
+    if not ok then
+        return ok, why
+    end
+    ctx.in_use = ctx.mail and "mail and settings are on the share, and in use" or "the share is in use"
     return true, ctx.in_use
 end
 
@@ -277,12 +321,12 @@ end
 
 -- Returns the new text of failoverConfig.xml for all servers, based on the primary's file; nil on an error.
 local function build_failover_xml(ctx)
-    local text, lines, changes = diff_failover_xml(ctx, ctx.primary)
-    if not text then
-        return nil, lines
+    local xml, read_error = read_failover_xml(ctx, ctx.primary)
+    if not xml then
+        return nil, read_error
     end
-    local new, why = failover_config(text, changes)
-    return new, ("%s: %s: %s"):format(ctx.primary.name, ctx.failover_file, why or table.concat(lines, "; "))
+    local new, why = failover_config(xml.text, xml.changes)
+    return new, ("%s: %s: %s"):format(ctx.primary.name, ctx.failover_file, why or table.concat(xml.lines, "; "))
 end
 
 -- Restores failoverConfig.xml. If it was edited after Baton wrote it, only Baton's three settings are restored.
@@ -304,7 +348,12 @@ local function restore_failover_file(ctx, node, sum)
     if missing then
         return true, "the file was not changed"
     end
-    local settings = before and (before == "" and {} or failover_settings(before))
+    local settings
+    if before == "" then
+        settings = {}
+    elseif before then
+        settings = failover_settings(before)
+    end
     if not settings then
         return nil, failed or path .. ".before-baton can't be read"
     end
@@ -318,7 +367,10 @@ local function restore_failover_file(ctx, node, sum)
     if done then
         done, wrong = edits.archive_backup(node, path)
     end
-    return done or false, done and "the failover settings are restored; other edits to the file are kept" or wrong
+    if not done then
+        return false, wrong
+    end
+    return true, "the failover settings are restored; other edits to the file are kept"
 end
 
 -- Returns a step that writes failoverConfig.xml with `write`. If the settings are JSON, `by_hand` runs instead.
@@ -326,28 +378,32 @@ local function make_config_step(ctx, fields, write, by_hand)
     local path = ctx.failover_file
     fields.status = function(node)
         local found, unread = read_failover_json(ctx)
-        if found and by_hand then
+        if found == nil then
+            return nil, unread
+        elseif found and by_hand then
             return is_switched(ctx)
-        elseif found ~= false then
-            return found and true, unread or "this version has JSON settings"
+        elseif found then
+            return true, "this version has JSON settings"
         end
         local wanted, why = build_failover_xml(ctx)
         local text, failed = smartermail_files.read_failover_file(node, path)
         if not wanted or not text then
             return nil, failed or why
+        elseif text ~= wanted then
+            return false, "not written yet", edits.hash_text(wanted)
         end
-        return text == wanted, text == wanted and "the file points to " .. ctx.service or "not written yet",
-            edits.hash_text(wanted)
+        return true, "the file points to " .. ctx.service, edits.hash_text(wanted)
     end
     fields.plan = function(node)
         if read_failover_json(ctx) then
             return { "from now on, no data is copied to the share" }
         end
-        local text, lines = diff_failover_xml(ctx, node)
-        if not text then
-            error(lines, 0)
+        local xml, why = read_failover_xml(ctx, node)
+        if not xml then
+            error(why, 0)
         end
-        for i, line in ipairs(lines) do
+        local lines = {}
+        for i, line in ipairs(xml.lines) do
             lines[i] = ("%s: %s: %s"):format(node.name, path, line)
         end
         return lines
@@ -360,11 +416,11 @@ local function make_config_step(ctx, fields, write, by_hand)
         if not text then
             return nil, why
         end
-        local done, failed = (write or edits.write)(node, path, text)
-        return done, done and why:match ": .-: (.*)" or failed, edits.hash_text(text)
-    end
-    fields.undo = fields.undo or function(node, sum)
-        return restore_failover_file(ctx, node, sum)
+        local done, detail = write(node, path, text)
+        if done then
+            detail = why:match ": .-: (.*)" -- the changes, without the node and the path
+        end
+        return done, detail, edits.hash_text(text)
     end
     return step(fields)
 end
@@ -372,32 +428,49 @@ end
 -- Returns the step that writes failoverConfig.xml on the standbys. They come first, because their service is stopped.
 local function make_standby_step(ctx)
     return make_config_step(ctx, { name = "failover-config-copied", on = "standbys", deadline = 300,
-        title = "give the standbys the new failoverConfig.xml of " .. ctx.primary.name })
+        title = "give the standbys the new failoverConfig.xml of " .. ctx.primary.name,
+        undo = function(node, sum)
+            return restore_failover_file(ctx, node, sum)
+        end }, edits.write)
 end
 
 local function define_system_copy(ctx, back)
-    local own, shared = ctx.spec.service_folder, ctx.service
-    return { from = back and shared or own, to = back and own or shared, back = back, only = SYSTEM_FILES,
-        skip = { "failoverConfig.xml" }, last = true, timeout = ctx.spec.copy_deadline }
+    local from, to = ctx.spec.service_folder, ctx.service
+    if back then
+        from, to = to, from
+    end
+    return { from = from, to = to, back = back, only = SYSTEM_FILES, skip = { "failoverConfig.xml" }, last = true,
+        timeout = ctx.spec.copy_deadline }
 end
 
 local function define_mail_copy(ctx, fields)
-    local own, share = ctx.spec.mail_folder, ctx.share
-    return { from = fields.back and share or own, to = fields.back and own or share, back = fields.back,
-        last = fields.last, skip = { "Service" }, timeout = ctx.spec.copy_deadline }
+    local from, to = ctx.spec.mail_folder, ctx.share
+    if fields.back then
+        from, to = to, from
+    end
+    return { from = from, to = to, back = fields.back, last = fields.last, skip = { "Service" },
+        timeout = ctx.spec.copy_deadline }
 end
 
--- Returns the rules that rewrite paths from the share back to the mail folder, and the counts of the original file.
--- Paths that pointed to the share before the migration are kept.
+-- Checks that the local mail folder has not changed since its final copy. The detail is the first changed file.
+local function is_local_mail_unchanged(ctx, node)
+    return copies.get_backend(node).is_source_unchanged(node, define_mail_copy(ctx, { last = true }))
+end
+
+-- Returns the rules that rewrite paths from the share back to the mail folder, and whether the backup `original` could
+-- be read. Paths that pointed to the share before the migration are kept.
 local function make_reverse_rules(ctx, node, original)
     local rules = { { from = ctx.share, to = ctx.spec.mail_folder } }
-    local was = edits.preview_rewrite(node, original, {})
-    for _, path in ipairs(was and was.drives or {}) do
+    local counts = edits.preview_rewrite(node, original, {})
+    if not counts then
+        return rules, false
+    end
+    for _, path in ipairs(counts.drives) do
         if #rules < KEPT_PATHS_MAX and do_folders_overlap(node, path, ctx.share) == "nested" then
             rules[#rules + 1] = { from = path, to = path }
         end
     end
-    return rules, was
+    return rules, true
 end
 
 -- Rewrites the paths in the system files that were copied back to the local disk; a small unchanged file is restored
@@ -405,24 +478,27 @@ end
 local function restore_local_paths(ctx, node)
     local own, shared = ctx.spec.service_folder, ctx.service
     return visit_system_files(node, own, function(path)
-        local on_share = files.join(node, shared, path:sub(#files.join(node, own, "") + 1))
-        local original = on_share .. ".before-baton"
-        local rules, was = make_reverse_rules(ctx, node, original)
-        local then_was = was and edits.preview_rewrite(node, original, ctx.rules)
-        local is, why = edits.preview_rewrite(node, path, rules)
-        if is and was then
-            is, why = edits.remove_backup(node, path) and is, why
-        end
-        if not is then
+        local relative_path = path:sub(#files.join(node, own, "") + 1)
+        local original = files.join(node, shared, relative_path) .. ".before-baton"
+        local rules, has_backup = make_reverse_rules(ctx, node, original)
+        local migrated = has_backup and edits.preview_rewrite(node, original, ctx.rules)
+        local current, why = edits.preview_rewrite(node, path, rules)
+        if not current then
             return nil, why
-        elseif then_was and then_was.sha256_out == is.sha256_in then
+        end
+        if has_backup then
+            local is_removed = edits.remove_backup(node, path)
+            if not is_removed then
+                return nil, why
+            end
+        end
+        if migrated and migrated.sha256_out == current.sha256_in then
             local text = files.read(node, original)
             if text then
                 return edits.write(node, path, text, true)
             end
         end
-        local done, failed = edits.rewrite_paths(node, path, rules, true)
-        return done and true, failed
+        return edits.rewrite_paths(node, path, rules, true)
     end)
 end
 
@@ -431,15 +507,15 @@ end
 local function undo_rewrites(ctx, node)
     return visit_system_files(node, ctx.service, function(path)
         local original = path .. ".before-baton"
-        local rules, was = make_reverse_rules(ctx, node, original)
-        local then_was = was and edits.preview_rewrite(node, original, ctx.rules)
-        local is, why = edits.preview_rewrite(node, path, rules)
-        if is and then_was and then_was.sha256_out == is.sha256_in then
+        local rules, has_backup = make_reverse_rules(ctx, node, original)
+        local migrated = has_backup and edits.preview_rewrite(node, original, ctx.rules)
+        local current, why = edits.preview_rewrite(node, path, rules)
+        if not current then
+            return nil, why
+        elseif migrated and migrated.sha256_out == current.sha256_in then
             return edits.restore_backup(node, path)
-        elseif is then
-            is, why = edits.rewrite_paths(node, path, rules)
         end
-        return is and true, why
+        return edits.rewrite_paths(node, path, rules)
     end)
 end
 
@@ -449,31 +525,35 @@ local function copy_to_disk(ctx, node)
     local words, made = {}, {}
     local function copy_back(what)
         local done, detail = run_copy(ctx, node, function() return copies.run(node, what) end)
-        words[#words + 1], made[#made + 1] = detail, what
+        words[#words + 1] = detail
+        made[#made + 1] = what
         return done, detail
     end
-    if ctx.mail and not do_folders_overlap(node, ctx.spec.mail_folder, ctx.share) then
+    if copies_mail(ctx, node) then
         local done, why = copy_back(define_mail_copy(ctx, { back = true, last = true }))
         if not done then
             return done, why
         end
     end
     local found = read_failover_json(ctx) -- Keep the local JSON failover settings: the copy overwrites them.
-    local text, why = "", nil
+    local text, read_error
     if found then
-        text, why = smartermail_files.read_failover_file(node, found.path)
+        text, read_error = smartermail_files.read_failover_file(node, found.path)
+        if not text then
+            return nil, read_error
+        end
     end
-    local done = text
-    if done then
-        done, why = copy_back(define_system_copy(ctx, true))
-    end
+    local done, why = copy_back(define_system_copy(ctx, true))
     if done and ctx.mail then
         done, why = restore_local_paths(ctx, node)
     end
     if done and found then
         done, why = edits.write(node, found.path, text, true)
     end
-    return done and made, done and "copied back: " .. table.concat(words, "; ") or why
+    if not done then
+        return done, why
+    end
+    return made, "copied back: " .. table.concat(words, "; ")
 end
 
 -- Checks that the sources of the copies are unchanged. A service started by hand since may have written new mail.
@@ -496,32 +576,25 @@ local function check_local_mail(ctx, node)
     if not newer then
         return nil, why
     end
-    -- A copy's file list in the local folder means that an earlier undo has begun, and made the local changes itself.
-    local unused = not newer[1] and shared_folder.has_manifest(node, own)
-    if not newer[1] and not unused then
-        unused, why = copies.get_backend(node).is_source_unchanged(node, define_mail_copy(ctx, { last = true }))
+    local changed_file = newer[1]
+    if not changed_file then
+        -- A copy's file list in the local folder means that an earlier undo has begun, and made the local changes.
+        if shared_folder.has_manifest(node, own) then
+            return true
+        end
+        local is_unchanged, detail = is_local_mail_unchanged(ctx, node)
+        if is_unchanged ~= false then
+            return is_unchanged, detail
+        end
+        changed_file = detail
     end
-    return unused, unused == nil and why or ("SmarterMail has written to %s since the last copy (%s), so nothing is "
+    return false, ("SmarterMail has written to %s since the last copy (%s), so nothing is "
         .. "copied back. If it never used the share, delete %s and run this again")
-        :format(own, newer[1] or why, files.join(node, ctx.service, shared_folder.IN_USE))
+        :format(own, changed_file, files.join(node, ctx.service, shared_folder.IN_USE))
 end
 
--- Moves SmarterMail from the share back to the local disk: copies newer data back, and restores the failover settings
--- last. After a failure it is restarted from the share; with JSON settings, which Baton can't write, it stays stopped.
-local function undo_switch(ctx, node, sum)
-    local path = ctx.failover_file
-    local ok, why = is_switched(ctx)
-    ctx.in_use = nil
-    if ok == false then
-        ok, why = shared_folder.is_in_use(node, ctx.service)
-    end
-    if not ok then
-        if ok == nil then
-            return nil, why
-        end
-        return restore_failover_file(ctx, node, sum)
-    end
-    local found = read_failover_json(ctx)
+-- Checks that the data on the share may be copied back. `found` is the result of read_failover_json.
+local function check_undo_allowed(ctx, node, found)
     if found and found.uses_share then
         return false, ("turn failover off in %s on each server, without restarting SmarterMail; then run this again")
             :format(found.path)
@@ -540,25 +613,18 @@ local function undo_switch(ctx, node, sum)
             .. "run this again"):format(ctx.share)
     end
     if found and ctx.mail and is_copied then
-        ok, why = check_local_mail(ctx, node)
-        if not ok then
-            return ok, why
-        end
+        return check_local_mail(ctx, node)
     end
-    local text, failed = smartermail_files.read_failover_file(node, path)
-    if not text then
-        return nil, failed
+    return true
+end
+
+-- Copies the data back to the local disk, and then restores the failover settings. The service must be stopped.
+local function switch_to_disk(ctx, node, sum)
+    local made, summary = copy_to_disk(ctx, node)
+    if not made then
+        return made, summary
     end
-    local done
-    done, why = setup.stop_everywhere(ctx.spec.stop)
-    local stopped, made, words = done, nil, why
-    if done then
-        made, words = copy_to_disk(ctx, node)
-        done, why = made and true or made, words
-    end
-    if done then
-        done, why = restore_failover_file(ctx, node, sum)
-    end
+    local done, why = restore_failover_file(ctx, node, sum)
     if done then
         done, why = setup.stop_everywhere(ctx.spec.stop)
     end
@@ -568,30 +634,80 @@ local function undo_switch(ctx, node, sum)
     if done then
         done, why = shared_folder.unmark_in_use(node, ctx.service)
     end
+    if not done then
+        return done, why
+    end
+    return true, summary
+end
+
+-- Starts the service after switch_to_disk, and lets it start at boot again. Returns `summary` on success.
+local function start_from_disk(ctx, node, summary)
+    local done, why = setup.start_all(ctx.spec.start, node)
+    if done then
+        done, why = boot_start.set(ctx.spec.start, node, true)
+    end
+    if not done then
+        return done, why
+    end
+    if ctx.mail then
+        undo_rewrites(ctx, node) -- prepares the next migration; a failure is harmless
+    end
+    return true, summary
+end
+
+-- After a failed undo, puts `text` back into failoverConfig.xml and starts the service. Returns the outcome in words.
+local function restart_from_share(ctx, node, text)
+    local done = smartermail_files.read_failover_file(node, ctx.failover_file) == text
+    local why
+    if not done then
+        done, why = edits.write(node, ctx.failover_file, text)
+    end
     if done then
         done, why = setup.start_all(ctx.spec.start, node)
-        if done then
-            done, why = boot_start.set(ctx.spec.start, node, true)
-        end
-        if done and ctx.mail then
-            undo_rewrites(ctx, node) -- prepares the next migration; a failure is harmless
-        end
-        return done, done and words or why
     end
-    if found then
-        return done, not stopped and why or
-            why .. "; SmarterMail stays STOPPED until this succeeds, or its own failover setting is on"
+    if not done then
+        return "and the service did not start from the share: " .. tostring(why)
     end
-    local is = smartermail_files.read_failover_file(node, path)
-    ok, failed = is == text, nil
-    if not ok then
-        ok, failed = edits.write(node, path, text)
+    return "the service runs from the share again"
+end
+
+-- Moves SmarterMail from the share back to the local disk: copies newer data back, and restores the failover settings
+-- last. After a failure it is restarted from the share; with JSON settings, which Baton can't write, it stays stopped.
+local function undo_switch(ctx, node, sum)
+    local was_switched, why = is_switched(ctx)
+    ctx.in_use = nil
+    if was_switched == false then
+        was_switched, why = shared_folder.is_in_use(node, ctx.service)
     end
-    if ok then
-        ok, failed = setup.start_all(ctx.spec.start, node)
+    if was_switched == nil then
+        return nil, why
+    elseif not was_switched then
+        return restore_failover_file(ctx, node, sum)
     end
-    return done, ("%s; %s"):format(why, ok and "the service runs from the share again" or
-        "and the service did not start from the share: " .. tostring(failed))
+    local json_settings = read_failover_json(ctx)
+    local is_allowed, refusal = check_undo_allowed(ctx, node, json_settings)
+    if not is_allowed then
+        return is_allowed, refusal
+    end
+    local text, read_error = smartermail_files.read_failover_file(node, ctx.failover_file)
+    if not text then
+        return nil, read_error
+    end
+
+    local done, detail = setup.stop_everywhere(ctx.spec.stop)
+    local is_stopped = done
+    if is_stopped then
+        done, detail = switch_to_disk(ctx, node, sum)
+    end
+    if done then
+        return start_from_disk(ctx, node, detail)
+    elseif not json_settings then
+        local outcome = restart_from_share(ctx, node, text)
+        return done, ("%s; %s"):format(detail, outcome)
+    elseif is_stopped then
+        return done, detail .. "; SmarterMail stays STOPPED until this succeeds, or its own failover setting is on"
+    end
+    return done, detail
 end
 
 -- Returns the step that switches the primary to the share. A service that was started by hand since the last copy may
@@ -601,7 +717,7 @@ end
 local function make_switch_step(ctx)
     local function check_copies_current(node)
         local copied = { define_system_copy(ctx) }
-        if ctx.mail and not do_folders_overlap(node, ctx.spec.mail_folder, ctx.share) then
+        if copies_mail(ctx, node) then
             copied[2] = define_mail_copy(ctx, { last = true })
         end
         return check_sources_unchanged(node, copied)
@@ -618,11 +734,14 @@ local function make_switch_step(ctx)
             return done, why
         end
         done, why = check_copies_current(node)
-        local back, failed = true, nil
-        if not done then
-            back, failed = edits.restore_backup(node, path)
+        if done then
+            return true
         end
-        return done, back and why or ("%s; and %s can't be restored: %s"):format(why, path, failed)
+        local is_restored, failed = edits.restore_backup(node, path)
+        if not is_restored then
+            why = ("%s; and %s can't be restored: %s"):format(why, path, failed)
+        end
+        return done, why
     end
     local function mark_switched(node)
         local done, why = setup.is_stopped_elsewhere(ctx.spec.stop)
@@ -633,7 +752,10 @@ local function make_switch_step(ctx)
             ctx.is_unswitched = nil
             done, why = shared_folder.mark_in_use(node, ctx.service)
         end
-        return done, done and "from now on, no data is copied to the share" or why
+        if not done then
+            return done, why
+        end
+        return true, "from now on, no data is copied to the share"
     end
     return make_config_step(ctx, { name = "failover-config", title = "switch SmarterMail to the share",
         on = "primary", deadline = 2 * ctx.spec.copy_deadline + 300,
@@ -648,8 +770,11 @@ local function make_marker_step(ctx)
     return step {
         name = "in-use", title = "record that SmarterMail now uses the share", on = "primary", deadline = 120,
         status = function(node)
-            local used, since = shared_folder.is_in_use(node, ctx.service)
-            return used, used and "since " .. since or since
+            local used, detail = shared_folder.is_in_use(node, ctx.service)
+            if used then
+                return true, "since " .. detail
+            end
+            return used, detail
         end,
         plan = function(node)
             return { ("%s: %s is marked as in use"):format(node.name, ctx.service) }
@@ -660,32 +785,50 @@ local function make_marker_step(ctx)
     }
 end
 
--- Returns the name of another node that has the current data: one that runs SmarterMail while the primary does not, or
--- runs it from the share. Returns "" if there is none, and nil and the reason on an error.
+-- Returns true if a standby has the current data: it runs SmarterMail while the primary does not, or from the share.
+local function has_current_data(ctx, standby, primary_runs)
+    local runs, detail = resource.is_running(ctx.spec.mail, standby)
+    if runs == nil then
+        return nil, ("%s: %s"):format(standby.name, detail or "can't say")
+    elseif not runs then
+        return false
+    end
+    local xml, why = read_failover_xml(ctx, standby)
+    if not xml then
+        return nil, why
+    elseif xml.uses_share or not primary_runs then
+        return true
+    end
+    local json_settings = read_failover_json(ctx, standby)
+    if not json_settings then
+        return false
+    end
+    return json_settings.uses_share == true
+end
+
+-- Returns the name of a standby that has the current data; "" if there is none; nil and the reason on an error.
 local function find_data_node(ctx)
     local used, why = uses_share(ctx)
-    if used ~= false then
-        return used and "" or nil, why
+    if used == nil then
+        return nil, why
+    elseif used then
+        return ""
     end
-    local here, read_error = resource.is_running(ctx.spec.mail, ctx.primary)
-    for _, node in ipairs(here ~= nil and group.nodes or {}) do
-        local there, detail = false, nil
+    local primary_runs, read_error = resource.is_running(ctx.spec.mail, ctx.primary)
+    if primary_runs == nil then
+        return nil, read_error
+    end
+    for _, node in ipairs(group.nodes) do
         if node.name ~= ctx.primary.name then
-            there, detail = resource.is_running(ctx.spec.mail, node)
-        end
-        if there == nil then
-            return nil, ("%s: %s"):format(node.name, detail or "can't say")
-        elseif there then
-            local text, lines, changes = diff_failover_xml(ctx, node)
-            if not text then
-                return nil, lines
-            elseif not here or not changes.IsEnabled and not changes.SharedSystemFilesPath
-                or (read_failover_json(ctx, node) or {}).uses_share then
+            local has_data, failed = has_current_data(ctx, node, primary_runs)
+            if has_data == nil then
+                return nil, failed
+            elseif has_data then
                 return node.name
             end
         end
     end
-    return here ~= nil and "" or nil, read_error
+    return ""
 end
 
 local function make_primary_data_step(ctx)
@@ -695,42 +838,60 @@ local function make_primary_data_step(ctx)
         deadline = 300,
         status = function()
             local name, why = find_data_node(ctx)
-            return name and name == "", name == "" and "no other server serves" or why or name .. " serves"
+            if not name then
+                return nil, why
+            elseif name ~= "" then
+                return false, name .. " serves"
+            end
+            return true, "no other server serves"
         end,
         plan = function()
             return { "this step changes nothing" }
         end,
         run = function()
             local name, why = find_data_node(ctx)
-            return false, name and ("SmarterMail serves on %s, but %s comes first in the configuration, so mail and "
+            if not name then
+                return false, why
+            end
+            return false, ("SmarterMail serves on %s, but %s comes first in the configuration, so mail and "
                 .. "settings would be copied from the wrong server. Give %s priority=\"1\", or move the service to %s "
-                .. "first"):format(name, primary.name, name, primary.name) or why
+                .. "first"):format(name, primary.name, name, primary.name)
         end,
     }
 end
 
 -- Returns true if the file on the share is exactly its backup with the paths rewritten.
 local function is_rewrite_backup(ctx, node, path)
-    local was = edits.preview_rewrite(node, path .. ".before-baton", ctx.rules)
-    local is = was and edits.preview_rewrite(node, path, {})
-    return is and was.sha256_out == is.sha256_in
+    local migrated = edits.preview_rewrite(node, path .. ".before-baton", ctx.rules)
+    if not migrated then
+        return false
+    end
+    local current = edits.preview_rewrite(node, path, {})
+    return current ~= nil and migrated.sha256_out == current.sha256_in
 end
 
 -- Returns the first file on the share that a copy would replace by an older one; "" if there is none; nil on an error.
 local function find_newer_file(ctx, node)
     local spec = ctx.spec
     local names, why = shared_folder.list_newer_files(node, ctx.service, spec.service_folder, "failoverConfig.xml")
-    for _, name in ipairs(names or {}) do
+    if not names then
+        return nil, why
+    end
+    for _, name in ipairs(names) do
         local path = files.join(node, ctx.service, name)
         if not is_rewrite_backup(ctx, node, path) then
             return path
         end
     end
-    if names and ctx.mail and not do_folders_overlap(node, spec.mail_folder, ctx.share) then
+    if copies_mail(ctx, node) then
         names, why = shared_folder.list_newer_files(node, ctx.share, spec.mail_folder, "Service")
-        return names and (names[1] and files.join(node, ctx.share, names[1]) or ""), why
+        if not names then
+            return nil, why
+        elseif names[1] then
+            return files.join(node, ctx.share, names[1])
+        end
     end
-    return names and "", why
+    return ""
 end
 
 -- Checks that the share has no foreign or newer data. SmarterMail may use the share although its settings don't show
@@ -743,18 +904,21 @@ local function check_share_unused(ctx, node)
     local advice = "SmarterMail may be using the share, so nothing is copied. If it does, there is nothing to set up. "
         .. "If not, move %s away and run this again"
     local settings, unread = smartermail_files.list_system_files(node, ctx.service)
-    local are_ours = settings and not settings[1]
-    if are_ours == false then
-        are_ours, unread = shared_folder.has_manifest(node, ctx.service)
-    end
-    if not are_ours then
-        return are_ours, are_ours == nil and unread
-            or ("Baton did not copy %s to the share. " .. advice):format(settings[1], "that folder")
+    if not settings then
+        return nil, unread
+    elseif settings[1] then
+        local was_copied, failed = shared_folder.has_manifest(node, ctx.service)
+        if was_copied == nil then
+            return nil, failed
+        elseif not was_copied then
+            return false, ("Baton did not copy %s to the share. " .. advice):format(settings[1], "that folder")
+        end
     end
     local newer, read_error = find_newer_file(ctx, node)
-    if newer ~= "" then
-        return newer and false, newer and ("%s is newer than the file on %s. " .. advice):format(newer, node.name, "it")
-            or read_error
+    if not newer then
+        return nil, read_error
+    elseif newer ~= "" then
+        return false, ("%s is newer than the file on %s. " .. advice):format(newer, node.name, "it")
     end
     return true, "no file on the share is newer"
 end
@@ -766,7 +930,8 @@ local function make_newer_data_step(ctx)
     return step { name = "share-is-free", title = "the share has no newer data", on = "primary", deadline = 14400,
         status = check_share, run = check_share,
         plan = function(node)
-            return { select(2, check_share(node)) }
+            local _, detail = check_share(node)
+            return { detail }
         end }
 end
 
@@ -780,23 +945,31 @@ local function make_lock_step(ctx)
             return { ("%s: a file is written to %s, and removed again"):format(node.name, ctx.share) }
         end,
         status = function(node, claimed)
-            if not claimed then
-                local _, who, others = shared_folder.holds_lock(node, ctx.share)
-                if others then
-                    return false, who
-                end
-                local used, why = uses_share(ctx)
-                return used, used == false and "not checked yet" or why
+            local is_locked, detail, is_foreign = shared_folder.holds_lock(node, ctx.share)
+            if claimed then
+                return is_locked, detail, is_foreign
+            elseif is_foreign then
+                return false, detail
             end
-            return shared_folder.holds_lock(node, ctx.share)
+            local used, why = uses_share(ctx)
+            if used == false then
+                return false, "not checked yet"
+            end
+            return used, why
         end,
         run = function(node, claimed)
             if claimed then -- an earlier run locked the share, and the lock file is missing now
                 local ok, why = verify_share_mounted(ctx, node)
-                return ok, ok == false and why .. " If it is mounted, run with --undo and start again" or why
+                if ok == false then
+                    why = why .. " If it is mounted, run with --undo and start again"
+                end
+                return ok, why
             end
             local done, why = shared_folder.lock_share(node, ctx.share, ctx.primary)
-            return done, done and "the test file was written" or why, done and "signed" or nil
+            if not done then
+                return done, why
+            end
+            return true, "the test file was written", "signed"
         end,
         undo = function(node)
             if node.name ~= ctx.primary.name then
@@ -862,7 +1035,10 @@ end
 -- Returns a step that copies the mail data to the share. The last copy is repeated in every run until SmarterMail is
 -- switched to the share, as mail may have arrived. Earlier copies shorten the downtime, and reveal errors before it.
 local function make_mail_copy_step(ctx, name, title)
-    local spec, share, first, last = ctx.spec, ctx.share, name == "mail-first", name == "mail-final"
+    local spec, share = ctx.spec, ctx.share
+    local first = name == "mail-first"
+    local second = name == "mail-second"
+    local last = name == "mail-final"
     local copy = define_mail_copy(ctx, { last = last })
     local function check_overlap(node)
         local how = do_folders_overlap(node, spec.mail_folder, share)
@@ -872,15 +1048,26 @@ local function make_mail_copy_step(ctx, name, title)
         end
         return how, "the mail data are on the share"
     end
+    local function remove_copy_state(node)
+        return copies.remove_state(node, copy, share)
+    end
     return step {
         name = name, title = title, on = "primary", deadline = spec.copy_deadline + 120,
         status = function(node, copied)
             local how, why = check_overlap(node)
-            if how then
-                return how == "same" or nil, why
-            elseif copied and not last and (first or resource.is_running(spec.mail, node) ~= true) then
+            if how == "same" then
+                return true, why
+            elseif how == "nested" then
+                return nil, why
+            end
+            local is_current = copied and first
+            if copied and second then -- A running service may have received mail since.
+                is_current = not resource.is_running(spec.mail, node)
+            end
+            local was_quick = ctx.copied_in and ctx.copied_in < SHORT_COPY_SECONDS
+            if is_current then
                 return true, "the mail was copied in an earlier run"
-            elseif not first and not last and ctx.copied_in and ctx.copied_in < SHORT_COPY_SECONDS then
+            elseif second and was_quick then
                 return true, "no second copy of the mail is needed: the first one was quick"
             end
             return uses_share(ctx)
@@ -901,60 +1088,79 @@ local function make_mail_copy_step(ctx, name, title)
             local began = now()
             local done, why = copy_to_share(ctx, node, copy)
             ctx.copied_in = now() - began
-            return done, why, done and "copied" or nil
+            if not done then
+                return done, why
+            end
+            return true, why, "copied"
         end,
-        undo = first and function(node)
-            return copies.remove_state(node, copy, ctx.share)
-        end or nil,
+        undo = first and remove_copy_state or nil,
     }
 end
 
 -- ---- Paths ---------------------------------------------------------------------------------------
 
+-- Returns the paths in one system file that lead to folders which are not copied; nil and the reason on an error.
+local function scan_uncopied_paths(ctx, node, path, is_share_used)
+    local rules = ctx.rules
+    if is_share_used then -- A remaining local path is new, and no copy will move its data.
+        rules = smartermail_files.make_path_rules { old_paths = {}, local_paths = ctx.spec.local_paths }
+    end
+    local counts, why = edits.preview_rewrite(node, path, rules)
+    if not counts then
+        return nil, why
+    end
+    local uncopied, read_error = smartermail_files.filter_local_paths(node, counts.drives, ctx.spec.service_folder)
+    if not uncopied then
+        return nil, read_error
+    end
+    if not is_share_used then
+        -- The mail folder's Service folder is not copied, because the share has its own.
+        local left_out = files.join(node, ctx.spec.mail_folder, "Service")
+        local inside = edits.preview_rewrite(node, path, { { from = left_out, to = ctx.share } })
+        if inside and inside.replaced > 0 then
+            table.insert(uncopied, left_out)
+        end
+    end
+    return uncopied
+end
+
 -- Returns the paths in the system files that lead to folders which are not copied to the share, and the same as lines
 -- for a dry run; nil and the reason on an error. Before the switch it reads the local system files.
 local function find_uncopied_paths(ctx, node)
-    local shared, why = uses_share(ctx)
-    if shared == nil then
+    local is_share_used, why = uses_share(ctx)
+    if is_share_used == nil then
         return nil, why
     end
     local paths, lines = {}, {}
-    -- Once SmarterMail uses the share, a remaining local path is new, and no copy will move its data.
-    local rules = shared and smartermail_files.make_path_rules { old_paths = {}, local_paths = ctx.spec.local_paths }
-        or ctx.rules
-    local done, failed = visit_system_files(node, shared and ctx.service or ctx.spec.service_folder, function(path)
-        local counts, wrong = edits.preview_rewrite(node, path, rules)
-        local own, read_error = nil, nil
-        if counts then
-            own, read_error = smartermail_files.filter_local_paths(node, counts.drives, ctx.spec.service_folder)
-        end
-        -- not copied: the share has its own Service folder
-        local left_out = files.join(node, ctx.spec.mail_folder, "Service")
-        local inside = own and not shared and edits.preview_rewrite(node, path,
-            { { from = left_out, to = ctx.share } })
-        if inside and inside.replaced > 0 then
-            own[#own + 1] = left_out
-        end
-        for _, one in ipairs(own or {}) do
-            paths[#paths + 1] = one
-            lines[#lines + 1] = ("%s: %s: %s is not copied to the share"):format(node.name, path, one)
-        end
-        return own and true, wrong or read_error
-    end)
-    for _, old in ipairs(done and not shared and ctx.spec.old_paths or {}) do
-        local same = do_folders_overlap(node, old, ctx.spec.mail_folder) == "same"
-        local name, read_error = "", nil
-        if not same then
-            name, read_error = shared_folder.find_missing_file(node, ctx.share, old)
-        end
-        if not name then
+    local folder = is_share_used and ctx.service or ctx.spec.service_folder
+    local done, failed = visit_system_files(node, folder, function(path)
+        local uncopied, read_error = scan_uncopied_paths(ctx, node, path, is_share_used)
+        if not uncopied then
             return nil, read_error
-        elseif name ~= "" then
-            paths[#paths + 1] = files.join(node, old, name)
-            lines[#lines + 1] = ("%s: %s: %s is not on the share: copy it there"):format(node.name, old, name)
+        end
+        for _, one in ipairs(uncopied) do
+            table.insert(paths, one)
+            table.insert(lines, ("%s: %s: %s is not copied to the share"):format(node.name, path, one))
+        end
+        return true
+    end)
+    if not done then
+        return nil, failed
+    elseif is_share_used then
+        return paths, lines
+    end
+    for _, old in ipairs(ctx.spec.old_paths) do
+        if do_folders_overlap(node, old, ctx.spec.mail_folder) ~= "same" then
+            local name, read_error = shared_folder.find_missing_file(node, ctx.share, old)
+            if not name then
+                return nil, read_error
+            elseif name ~= "" then
+                table.insert(paths, files.join(node, old, name))
+                table.insert(lines, ("%s: %s: %s is not on the share: copy it there"):format(node.name, old, name))
+            end
         end
     end
-    return done and paths, done and lines or failed
+    return paths, lines
 end
 
 -- Returns a step that changes nothing, and fails if a path leads to a folder that is not copied. Mail that stays on one
@@ -966,8 +1172,10 @@ local function make_uncopied_paths_step(ctx, name, title)
             local paths, why = find_uncopied_paths(ctx, node)
             if not paths then
                 return nil, why
+            elseif #paths > 0 then
+                return false, table.concat(paths, ", ")
             end
-            return #paths == 0, #paths == 0 and "no configured path is on an uncopied disk" or table.concat(paths, ", ")
+            return true, "no configured path is on an uncopied disk"
         end,
         plan = function(node)
             local paths, lines = find_uncopied_paths(ctx, node)
@@ -1000,29 +1208,39 @@ local function make_rewrite_step(ctx)
             local lines, failed = list_unrewritten_files(ctx, node, service)
             if not lines then
                 return nil, failed
+            elseif #lines > 0 then
+                return false, table.concat(lines, "; ")
             end
-            return #lines == 0, #lines == 0 and "no file still names a pre-migration path" or table.concat(lines, "; ")
+            return true, "no file still names a pre-migration path"
         end,
         plan = function(node)
             -- For a dry run before the copy, scan the local system files instead of those on the share.
-            local lines, why = list_unrewritten_files(ctx, node, uses_share(ctx) and service or ctx.spec.service_folder)
+            local folder = uses_share(ctx) and service or ctx.spec.service_folder
+            local lines, why = list_unrewritten_files(ctx, node, folder)
             if not lines then
                 error(why, 0)
             end
             return lines
         end,
         run = function(node)
-            local count, changed = 0, 0
+            local path_count, file_count = 0, 0
+            local function rewrite_file(path)
+                local counts, failed = edits.rewrite_paths(node, path, ctx.rules)
+                if not counts then
+                    return false, failed
+                elseif counts.replaced > 0 then
+                    path_count = path_count + counts.replaced
+                    file_count = file_count + 1
+                end
+                return true
+            end
             local done, why = run_copy(ctx, node, function()
-                return visit_system_files(node, service, function(path)
-                    local counts, failed = edits.rewrite_paths(node, path, ctx.rules)
-                    if counts and counts.replaced > 0 then
-                        count, changed = count + counts.replaced, changed + 1
-                    end
-                    return counts and true or false, failed
-                end)
+                return visit_system_files(node, service, rewrite_file)
             end)
-            return done, done and ("%d paths in %d files"):format(count, changed) or why
+            if not done then
+                return done, why
+            end
+            return true, ("%d paths in %d files"):format(path_count, file_count)
         end,
     }
 end
@@ -1035,8 +1253,10 @@ local function make_cleanup_step(name, folder)
             local words, why = copies.get_backend(node).measure_replaced_files(node, folder)
             if not words then
                 return nil, why
+            elseif words ~= "" then
+                return false, words
             end
-            return words == "", words == "" and "no replaced files" or words
+            return true, "no replaced files"
         end,
         plan = function(node)
             local words, why = copies.get_backend(node).measure_replaced_files(node, folder)
@@ -1054,9 +1274,12 @@ end
 -- `trust_unreadable` is true, settings that Baton can't interpret count as correct.
 local function check_failover_json(ctx, trust_unreadable)
     for _, node in ipairs(group.nodes) do
-        local found, why = read_failover_json(ctx, node ~= ctx.primary and node or nil)
-        if not found then
-            return found == false or nil, why or "Baton writes failoverConfig.xml"
+        local standby = node ~= ctx.primary and node or nil
+        local found, why = read_failover_json(ctx, standby)
+        if found == nil then
+            return nil, why
+        elseif not found then
+            return true, "Baton writes failoverConfig.xml"
         elseif found.lines and found.lines[1] then
             return false, ("%s: %s: %s"):format(node.name, found.path, table.concat(found.lines, "; "))
         elseif not found.lines and not trust_unreadable then
@@ -1092,8 +1315,16 @@ end
 -- Returns a reason not to start the service while the JSON failover settings are unchanged: it would write new mail to
 -- the local disk, which is no longer copied.
 local function veto_early_start(ctx)
-    local found = not ctx.is_switch_checked and read_failover_json(ctx)
-    if found ~= false and not (found or {}).uses_share and is_switched(ctx) ~= false and not ctx.is_unswitched then
+    if ctx.is_switch_checked then
+        return nil
+    end
+    local found = read_failover_json(ctx)
+    local is_xml = found == false
+    local is_failover_on = found and found.uses_share
+    if is_xml or is_failover_on then
+        return nil
+    end
+    if is_switched(ctx) ~= false and not ctx.is_unswitched then
         return "SmarterMail stays STOPPED until you have turned failover on, and run this again"
     end
 end
@@ -1101,7 +1332,8 @@ end
 -- Returns a reason not to start the service after a failed undo: the local disk may have only part of the share's data.
 local function veto_stale_start(ctx)
     local found = read_failover_json(ctx)
-    if found and found.lines and not found.uses_share and is_switched(ctx) ~= false then
+    local is_failover_off = found and found.lines and not found.uses_share
+    if is_failover_off and is_switched(ctx) ~= false then
         return "SmarterMail is not started: failover is off, and the share may have newer data"
     end
 end
@@ -1109,15 +1341,34 @@ end
 -- Checks that the service is stopped: a process started before the settings were changed would use the local disk.
 local function check_still_stopped(ctx, node)
     local copied, why = shared_folder.has_manifest(node, ctx.service)
-    if not copied then
-        return copied == false or nil, why
+    if copied == nil then
+        return nil, why
+    elseif not copied then
+        return true, why
     end
-    local runs, read_error = resource.is_running(ctx.spec.mail, node)
-    if runs then
+    local runs, detail = resource.is_running(ctx.spec.mail, node)
+    if runs == nil then
+        return nil, detail
+    elseif runs then
         return false, ("SmarterMail runs on %s, and may have read its old settings. Stop it, and run this again")
             :format(node.name)
     end
-    return runs == false or nil, read_error or "SmarterMail is stopped"
+    return true, detail or "SmarterMail is stopped"
+end
+
+-- Checks that no mail has reached the local disk since the final copy.
+local function check_no_late_writes(ctx, node)
+    local is_unchanged, detail = is_local_mail_unchanged(ctx, node)
+    if is_unchanged ~= false then
+        return is_unchanged, detail
+    end
+    local advice = "delete " .. files.join(node, ctx.service, shared_folder.IN_USE)
+    local found = read_failover_json(ctx)
+    if found and found.lines then
+        advice = "turn failover off, " .. advice
+    end
+    return false, ("SmarterMail has written to %s since the last copy (%s). To copy that too, %s and run this again")
+        :format(ctx.spec.mail_folder, detail, advice)
 end
 
 local function make_late_writes_step(ctx)
@@ -1134,19 +1385,18 @@ local function make_late_writes_step(ctx)
                 done, why = check_still_stopped(ctx, node)
             end
             if done and ctx.mail and was_mail_copied(ctx) then
-                done, why = copies.get_backend(node).is_source_unchanged(node, define_mail_copy(ctx, { last = true }))
-                why = done ~= false and why or ("SmarterMail has written to %s since the last copy (%s). To copy that "
-                    .. "too, %sdelete %s and run this again"):format(ctx.spec.mail_folder, why,
-                    (read_failover_json(ctx) or {}).lines and "turn failover off, " or "",
-                    files.join(node, ctx.service, shared_folder.IN_USE))
+                done, why = check_no_late_writes(ctx, node)
             end
             ctx.is_switch_checked = done
-            return done, why, done and "checked" or nil
+            if not done then
+                return done, why
+            end
+            return true, why, "checked"
         end,
     }
 end
 
--- Returns true if this run stops no SmarterMail that serves, before it comes to another question.
+-- Returns true if no running SmarterMail will be stopped before the administrator is asked again.
 local function is_downtime_unneeded(ctx)
     local serving = ctx.primary
     if is_standby_licensed() and step_state "start-standby" == "done" then
@@ -1173,8 +1423,9 @@ local function make_downtime_prompt(ctx)
 end
 
 local function make_licence_step(ctx, node, verb, after, warning)
+    local name = node == ctx.primary and "licence-primary" or "licence-standby"
     return setup.make_manual_step {
-        name = "licence-" .. (node == ctx.primary and "primary" or "standby"), title = "the licence on " .. node.name,
+        name = name, title = "the licence on " .. node.name,
         instructions = ("Sign in to SmarterMail's web interface on %s as the system administrator, and %s the "
             .. "Enterprise key there:\nSettings, Activation, Licensing.\n%s"):format(node.name, verb, warning),
         after = after,
@@ -1216,100 +1467,122 @@ end
 
 local function make_ports_step(ctx)
     local address, primary = ctx.address, ctx.primary
+    local function check_ports()
+        return bindings.check_ports(primary, ctx.spec.ports)
+    end
     return setup.make_manual_step {
         name = "bindings", title = "the ports on " .. primary.name,
         instructions = ("In SmarterMail's web interface: Settings, Bindings, IP Address. Bind all ports to %s, and "
             .. "none to any other address."):format(address or "the floating address"),
-        status = address and function()
-            return bindings.check_ports(primary, ctx.spec.ports)
-        end or nil,
+        status = address and check_ports,
     }
 end
 
 local function make_iis_step(ctx)
     local address = ctx.address
+    local function check_sites()
+        for _, node in ipairs(group.nodes) do
+            local ok, detail = bindings.check_sites(node)
+            if not ok then
+                return ok, ("%s: %s"):format(node.name, detail)
+            end
+        end
+        return true, "the site answers at " .. address
+    end
     return setup.make_manual_step {
         name = "iis", title = "the IIS bindings",
         instructions = ("In IIS Manager on each server: Sites, SmarterMail, Bindings. Bind the site to %s, or to "
             .. "all addresses."):format(address or "the floating address"),
-        status = address and function()
-            for _, node in ipairs(group.nodes) do
-                local ok, detail = bindings.check_sites(node)
-                if not ok then
-                    return ok, ("%s: %s"):format(node.name, detail)
-                end
-            end
-            return true, "the site answers at " .. address
-        end or nil,
+        status = address and check_sites,
     }
 end
 
 -- ---- The lists of steps --------------------------------------------------------------------------
 
+-- Completes the ServiceStepSpec `fields` with the resources and their deadline, and returns it.
+local function add_resources(ctx, fields)
+    fields.start = ctx.spec.start
+    fields.stop = ctx.spec.stop
+    fields.deadline = ctx.spec.deadline
+    return fields
+end
+
+local function make_stop_step(ctx, name, on)
+    local fields = add_resources(ctx, { name = name, title = "SmarterMail stopped", on = on })
+    if on ~= "standbys" then
+        fields.undo_until = "start-primary"
+    end
+    function fields.unless(node)
+        if node.name == ctx.primary.name then
+            return may_primary_run(ctx)
+        end
+        return uses_share(ctx)
+    end
+    function fields.start_veto()
+        return veto_early_start(ctx)
+    end
+    return setup.make_stop_step(fields)
+end
+
 -- Appends the final steps: the service is started on the standby, to activate its licence, and then on the primary.
-local function append_final_steps(ctx, add_resources, list)
+local function append_final_steps(ctx, list)
     local primary, standby = ctx.primary, ctx.standby
     local more = {
-        setup.make_start_step(add_resources { name = "start-standby",
-            title = "SmarterMail on " .. standby.name,
-            node = standby, unless = function() return is_running_from_share(ctx) end }),
+        setup.make_start_step(add_resources(ctx, { name = "start-standby", title = "SmarterMail on " .. standby.name,
+            node = standby, unless = function() return is_running_from_share(ctx) end })),
         make_path_review(ctx),
         make_licence_step(ctx, standby, "activate", "paths-seen",
             ("When you go on, a second, short downtime begins: SmarterMail moves back to %s."):format(primary.name)),
-        setup.make_stop_step(add_resources { name = "stop-standby", title = "SmarterMail stopped again",
-            on = "standbys", after = "start-standby", undo_until = "start-primary", uninterruptible = true }),
-        setup.make_start_step(add_resources { name = "start-primary",
-            title = "SmarterMail on " .. primary.name,
+        setup.make_stop_step(add_resources(ctx, { name = "stop-standby", title = "SmarterMail stopped again",
+            on = "standbys", after = "start-standby", undo_until = "start-primary", uninterruptible = true })),
+        setup.make_start_step(add_resources(ctx, { name = "start-primary", title = "SmarterMail on " .. primary.name,
             node = primary, after = "start-standby", uninterruptible = true,
-            start_veto = function() return veto_stale_start(ctx) end }),
+            start_veto = function() return veto_stale_start(ctx) end })),
         make_licence_step(ctx, primary, "re-activate", "start-primary",
             "Finish the remaining steps now: until batond guards SmarterMail, nothing starts it after a reboot."),
         make_ports_step(ctx),
-        ctx.spec.web and make_iis_step(ctx) or nil,
     }
-    return table.move(more, 1, #more, #list + 1, list)
+    if ctx.spec.web then
+        table.insert(more, make_iis_step(ctx))
+    end
+    return tables.join(list, more)
+end
+
+-- Returns the SetupContext of `migrate` if `mail` is true, and otherwise that of `init`.
+local function new_context(spec, mail)
+    local primary = group.nodes[1]
+    return {
+        spec = spec,
+        mail = mail,
+        primary = primary,
+        standby = group.nodes[2],
+        share = group.share,
+        service = smartermail_files.shared_service_path(primary),
+        failover_file = smartermail_files.failover_xml_path(primary, spec),
+        rules = smartermail_files.make_path_rules(spec),
+        address = bindings.format_floating_ips(),
+    }
 end
 
 --- Returns the steps of `init`, `migrate` and `migrate --clean`; none if the group has no share or only one node.
 ---@param spec SmarterMailSetup
 ---@return { init: Step[]?, migrate: Step[]?, clean: Step[]? }
 function smartermail_setup.steps(spec)
-    local primary, standby = group.nodes[1], group.nodes[2]
-    if not group.share or not standby then
+    if not group.share or #group.nodes < 2 then
         return {}
     end
-    spec.stop, spec.deadline = setup.sort_for_stop(spec.start), 0
+    spec.stop = setup.sort_for_stop(spec.start)
     spec.start = setup.sort_for_start(spec.start)
+    spec.deadline = 0
     for _, r in ipairs(spec.start) do
-        spec.deadline = spec.deadline + math.max(r.start_timeout or resource.DEFAULT_TIMEOUT,
-            r.stop_timeout or resource.DEFAULT_TIMEOUT)
+        local start_timeout = r.start_timeout or resource.DEFAULT_TIMEOUT
+        local stop_timeout = r.stop_timeout or resource.DEFAULT_TIMEOUT
+        spec.deadline = spec.deadline + math.max(start_timeout, stop_timeout)
     end
-    local function new_context(mail)
-        return {
-            failover_file = smartermail_files.failover_xml_path(primary, spec),
-            spec = spec, share = group.share, service = smartermail_files.shared_service_path(primary), mail = mail,
-            rules = smartermail_files.make_path_rules(spec), primary = primary, standby = standby,
-            address = bindings.format_floating_ips(),
-        }
-    end
-    local function add_resources(fields)
-        fields.start, fields.stop, fields.deadline = spec.start, spec.stop, spec.deadline
-        return fields
-    end
-    local function make_stop_step(ctx, name, on)
-        return setup.make_stop_step(add_resources { name = name, title = "SmarterMail stopped", on = on,
-            undo_until = on ~= "standbys" and "start-primary" or nil,
-            unless = function(node)
-                if node.name == primary.name then
-                    return may_primary_run(ctx)
-                end
-                return uses_share(ctx)
-            end,
-            start_veto = function() return veto_early_start(ctx) end })
-    end
-    local all, settings = new_context(true), new_context(false)
+    local all = new_context(spec, true)
+    local settings = new_context(spec, false)
     return {
-        init = append_final_steps(settings, add_resources, {
+        init = append_final_steps(settings, {
             make_primary_data_step(settings),
             make_newer_data_step(settings),
             make_json_warning(settings),
@@ -1323,7 +1596,7 @@ function smartermail_setup.steps(spec)
             make_failover_prompt(settings),
             make_late_writes_step(settings),
         }),
-        migrate = append_final_steps(all, add_resources, {
+        migrate = append_final_steps(all, {
             make_primary_data_step(all),
             make_newer_data_step(all),
             make_json_warning(all),
