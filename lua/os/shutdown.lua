@@ -1,7 +1,7 @@
 --- Moves the group when the active node shuts down cleanly. A reboot therefore needs no fence.
 ---
 --- Each node has a unit that stops before sshd and the network. The unit runs the stop list, syncs the share,
---- and waits until a status check has fetched the result. The self-fencing watcher runs the same stop list.
+--- and waits until the controller has acknowledged the stop. The self-fencing watcher runs the same stop list.
 
 local remote    = require "remote"
 local signing   = require "signing"
@@ -137,6 +137,16 @@ end
 function shutdown.store_stop_list(list, node, timeout)
     local script = shutdown.format_store_script(list, node)
     return (remote.to_outcome(shutdown.run_script(node, script, "shutdown.prepare", timeout)))
+end
+
+--- Lets a node that has run its stop list continue its shutdown. If this request fails, the node only waits longer.
+--- A request that arrives after the next boot does nothing. Waits.
+---@param node Node
+---@param timeout number  seconds
+function shutdown.acknowledge(node, timeout)
+    local script = 'if [ -e "/run/$1/stopped" ]; then : >"/run/$1/fetched"; fi'
+    node:exec { command = remote.shell(script, shutdown.UNIT), effect = "shutdown.acknowledge", timeout = timeout,
+        housekeeping = true }
 end
 
 --- Returns true if a Linux node can stop all current resources without the controller.

@@ -39,6 +39,14 @@ local function read_shutdown_notes(list, node)
     end
 end
 
+-- Not every report of a shutdown proves the stop: it may show one of Baton's own stop commands, or arrive too late.
+local function acknowledge_shutdown(list, node, seconds)
+    local needs_proof = not node.clear and not group.paused
+    if not needs_proof and is_idle(list, node) then
+        shutdown.acknowledge(node, seconds)
+    end
+end
+
 local function track_autostart(list, node)
     if not list.power_on and list.host.is_switched_on_by_others(node) then
         autostart.track(list, node)
@@ -100,6 +108,9 @@ function housekeeping.run(list, node)
     end
     if is_idle(list, node) and list:is_status_current(node, status.began) then
         permit.update(list, node, status, resource.status_timeout, periodic)
+    end
+    if status.shutdown then
+        acknowledge_shutdown(list, node, seconds)
     end
     local is_settled = status.whole or not node.owns_group
     local is_routine = periodic and is_settled

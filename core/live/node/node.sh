@@ -610,7 +610,7 @@ has_files() {
 #   unit=NAME, up=NAME    the state of that unit; whether it is started
 #   pid=N                 the process has exited
 #   permit=GROUP          the node has the permit
-#   files=UNIT            that shutdown unit is stopped, or a file of its group is missing
+#   files=UNIT            that shutdown unit has run its stop list or is stopped, or a file of its group is missing
 #   port=N                the listeners
 #   ip=ADDRESS@INTERFACE  "yes" and where it is, "no", "no interface" or "no link"
 #
@@ -623,7 +623,13 @@ read_fingerprint() {
         case $word in
         pid=*) [ -e "/proc/${word#*=}" ] || output="$output$NL$word exited" ;;
         permit=*) [ ! -e "/run/baton-permit/${word#*=}" ] || output="$output$NL$word yes" ;;
-        files=*) has_files "${word#*=}" || output="$output$NL$word missing" ;;
+        files=*)
+            if [ -e "/run/${word#*=}/stopped" ]; then
+                output="$output$NL$word shutdown"
+            elif ! has_files "${word#*=}"; then
+                output="$output$NL$word missing"
+            fi
+            ;;
         esac
     done
 }

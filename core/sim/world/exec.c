@@ -313,6 +313,10 @@ static void apply_effect(struct sim *sim, struct event *event)
         sim->node[event->node].lacks_files = sim->node[event->node].reloaded = false;
         return;
     }
+    if (strcmp(event->payload->action, "shutdown.acknowledge") == 0) {
+        lifecycle_shorten_shutdown(sim, event->node);
+        return;
+    }
     if (strcmp(resource, "permit") == 0) {
         sim->node[event->node].has_permit = strcmp(verb, "revoke") != 0;
         return;

@@ -107,6 +107,9 @@ static const char *find_state(struct sim *sim, int node, const char *key, const 
         return at->has_permit ? "yes" : NULL;
     }
     if (is_key(key, "files")) {
+        if (at->stopped_at_shutdown) {
+            return "shutdown";
+        }
         return at->lacks_files ? "missing" : NULL;
     }
     if (is_key(key, "ip")) {

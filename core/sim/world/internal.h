@@ -358,7 +358,7 @@ bool lifecycle_stop_resource(struct sim *sim, int node, struct sim_resource *res
 /* Flushes the node's cached writes to the share. Returns false if the share is unreachable. */
 bool lifecycle_flush_writes(struct sim *sim, int node);
 void lifecycle_begin_shutdown(struct sim *sim, int node);
-/* Shortens a node's shutdown, once a status check has seen that its resources have stopped. */
+/* Shortens a node's shutdown, once batond has acknowledged that its resources have stopped. */
 void lifecycle_shorten_shutdown(struct sim *sim, int node);
 /* Applies a life cycle fault to a resource, or lifts such faults. */
 void lifecycle_apply_fault(

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #define SHUTDOWN_WAIT_MS 10000 /* a node powers off this long after stopping its resources */
-#define FETCHED_WAIT_MS  1000  /* power-off delay once batond has seen the resources stopped */
+#define FETCHED_WAIT_MS  1000  /* power-off delay once batond has acknowledged the stop */
 #define REBOOT_MS        20000 /* time for which a rebooting node is off */
 
 bool sim_is_resource_stopped(const struct sim_resource *resource)

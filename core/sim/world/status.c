@@ -87,7 +87,6 @@ static void format_line(struct sim *sim, struct event *event, char *item, char *
             text, size, "%s%s stamp=0%s%s%s: boot-%d",
             at->stopped_at_shutdown ? "stopped" : "running", grant, at->has_permit ? " permit" : "",
             at->lacks_files ? " incomplete" : "", at->reloaded ? " reloaded" : "", at->boots);
-        lifecycle_shorten_shutdown(sim, event->node);
     } else if ((resource = find_resource(sim, event->node, item)) == NULL) {
         snprintf(text, size, "unknown: the simulated node has too many resources");
     } else if (edit_model_version_differs(resource, version)) {

@@ -23,7 +23,7 @@ RuntimeDirectory=$unit
 RuntimeDirectoryMode=0700
 RuntimeDirectoryPreserve=yes
 WorkingDirectory=/run/$unit
-ExecStart=/bin/sh -c 'rm -f stopped seen fetched; [ -e shut-down ] || cp $stored/* .'
+ExecStart=/bin/sh -c 'rm -f stopped fetched; [ -e shut-down ] || cp $stored/* .'
 ExecStop=/bin/sh ./shut-down
 TimeoutStopSec=330
 

@@ -1,8 +1,9 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154  # follows permit/common.sh; shutdown.lua sets $group
 # The shutdown unit runs this script. If the stop list succeeds, the script creates the file "stopped", and keeps sshd
-# and the network up until status.sh has seen it, for at most 10 s. It also disarms the self-fencing watcher, and leaves
-# the same proof on the share. A batond on this machine runs until it has moved the service.
+# and the network up until the controller has created the file "fetched", for about 10 s. It also disarms the
+# self-fencing watcher, and leaves the same proof on the share. A batond on this machine runs until it has moved the
+# service.
 [ "$(systemctl is-system-running)" = stopping ] || exit 0
 watcher=/run/baton-watcher/$group
 [ -e "$PERMITS/$group" ] || export BATON_STANDBY=yes
@@ -24,7 +25,6 @@ for _ in $(seq 100); do
     [ ! -e fetched ] || break
     sleep 0.1
 done
-[ -e fetched ] || exit 0
 for _ in $(seq 120); do
     sleep 1
     timeout 5 baton status --json "$group" 2>/dev/null | grep -q '"move": *{' || break

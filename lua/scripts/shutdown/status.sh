@@ -35,13 +35,8 @@ if controls_systemd; then
         fields="$fields reloaded"
     fi
 fi
-if ! has_run_stop_list "$1"; then
+if has_run_stop_list "$1"; then
+    echo "stopped$fields: $boot"
+else
     echo "running$fields: $boot"
-    exit 0
 fi
-echo "stopped$fields: $boot"
-# The resources are checked before this script runs, so only a request that finds "seen" began after the stop.
-if [ -e "/run/$1/seen" ]; then
-    : >"/run/$1/fetched"
-fi
-: >"/run/$1/seen"
