@@ -1,6 +1,8 @@
 #!/bin/bash
 # Tests the web page of a real batond in a real browser: display, live updates during a move, keyboard use, phone sizes,
 # and dark and light themes. Needs no root; the service is a file (files.lua).
+#
+#   page.sh BUILD [DRIVER]   DRIVER is drive.mjs, or screenshot.mjs to renew the picture in the README
 set -u
 
 build=$(cd "$1" && pwd) || exit 2
@@ -25,7 +27,7 @@ touch "$work/nodes/server01.volume"
 start_daemon batond.log
 wait_for 20 owner_is server01 || fail "server01 is not adopted"
 BATON_SOCKET=$work/control.sock BATOND=$daemon TMPDIR=$work \
-    timeout -k 5 280 node "$here/../page/drive.mjs" "https://127.0.0.1:$port/" "$work/nodes" \
+    timeout -k 5 280 node "$here/../page/${2:-drive.mjs}" "https://127.0.0.1:$port/" "$work/nodes" \
     "$build/tools/baton/baton" "$chromium" &
 driver=$!
 trap 'kill $driver 2>/dev/null; wait $driver; clean_up' EXIT
