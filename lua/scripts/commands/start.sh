@@ -10,12 +10,18 @@ if ! $systemd; then
     run_directly
     exit
 fi
-start_unit() { run_in_unit "$unit" --property=RemainAfterExit=yes --description="$1, started by Baton" 2>&1; }
+
+start_unit() {
+    run_in_unit "$unit" --property=RemainAfterExit=yes --description="$1, started by Baton" 2>&1
+}
+
 error=$(start_unit "$1") && exit 0
 case $error in
 *already*)
     # An earlier start is still in progress, or its unit is left over.
-    [ "$(systemctl is-active -- "$unit")" != activating ] || exit 0
+    if [ "$(systemctl is-active -- "$unit")" = activating ]; then
+        exit 0
+    fi
     systemctl stop -- "$unit"
     systemctl reset-failed -- "$unit" 2>/dev/null
     error=$(start_unit "$1") && exit 0

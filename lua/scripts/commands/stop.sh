@@ -3,11 +3,14 @@
 # Runs the stop command, and terminates the start command's remaining processes. Many stop commands fail if nothing
 # runs; that is ignored if the resource ran only in its unit, the unit is empty, and the status command $3 exits with 3.
 is_stopped() {
-    $systemd && [ ! -e "$outside" ] && ! unit_has_processes "$unit" || return 1
+    if ! $systemd || [ -e "$outside" ] || unit_has_processes "$unit"; then
+        return 1
+    fi
     sh -c "$3" >/dev/null 2>&1 </dev/null
     [ $? = 3 ]
 }
-if $systemd && [ -h "/run/systemd/units/invocation:$unit" ] && [ "$(systemctl is-active -- "$unit")" = activating ]; then
+
+if is_starting; then
     systemctl stop -- "$unit"
 fi
 # shellcheck disable=SC3013
@@ -18,15 +21,22 @@ if $systemd && [ -n "${BATON_LIVE_DATA:-}" ]; then
 elif ! $systemd || [ /proc/self/ns/mnt -ef /proc/1/ns/mnt ]; then
     run_directly || is_stopped "$@" || exit 1
 else
-    ! unit_has_processes "$stop_unit" || systemctl stop -- "$stop_unit"
-    run_in_unit "$stop_unit" --collect || is_stopped "$@" || { print_journal "$stop_unit" >&2; exit 1; }
+    if unit_has_processes "$stop_unit"; then
+        systemctl stop -- "$stop_unit"
+    fi
+    if ! run_in_unit "$stop_unit" --collect && ! is_stopped "$@"; then
+        print_journal "$stop_unit" >&2
+        exit 1
+    fi
 fi
 if ! $systemd; then
     find_tag "$3"
-    ! signal_tagged TERM || while signal_tagged CONT; do sleep 0.05; done
+    terminate_tagged
     exit 0
 fi
-[ ! -e "$outside" ] || rm -f "$outside"
+if [ -e "$outside" ]; then
+    rm -f "$outside"
+fi
 # $4 is the name of an init script, whose unit leaves the daemon's children running.
 if [ -n "${4:-}" ] && unit_has_processes "$4.service"; then
     signal_cgroup TERM

@@ -29,3 +29,11 @@ signal_tagged() {
     done
     $found
 } 2>/dev/null
+
+# Sends SIGTERM to all tagged processes, and waits until they have exited.
+terminate_tagged() {
+    signal_tagged TERM || return 0
+    while signal_tagged CONT; do
+        sleep 0.05
+    done
+}

@@ -31,6 +31,13 @@ run_in_unit() {
         --setenv=HOME="${HOME:-/root}" --setenv=BATON_COMMAND="$line" --unit "$@" /bin/sh -c 'eval "$$BATON_COMMAND"'
 }
 
+# True while the start command runs in its unit.
+is_starting() {
+    $systemd || return 1
+    [ -h "/run/systemd/units/invocation:$unit" ] || return 1
+    [ "$(systemctl is-active -- "$unit")" = activating ]
+}
+
 # True if the unit $1 has a process. A login without root creates no unit, but must see one that root has started.
 # shellcheck disable=SC3067
 unit_has_processes() {

@@ -2,12 +2,14 @@
 # shellcheck disable=SC2154,SC2086  # the script that follows sets $runtime to docker or podman; IDs are lists
 # Functions that find containers, and check their restart policies.
 
-# True if the process $1 is of somebody who controls the runtime anyway: root, this login, or the group of Docker's
-# socket. Root in a container is not, and neither is a setuid program, whose arguments any user can choose.
+# True if the process $1 belongs to a user who controls the runtime: root, this login, or the group of Docker's socket.
+# Root in a container does not count. Neither does a setuid program, because any user can choose its arguments.
 # shellcheck disable=SC3013  # dash, bash and BusyBox have -ef
 is_privileged() {
     [ ! -u "/proc/$1/exe" ] || return
-    [ ! -e "/proc/$1/ns/pid" ] || [ "/proc/$1/ns/pid" -ef /proc/self/ns/pid ] || return
+    if [ -e "/proc/$1/ns/pid" ]; then
+        [ "/proc/$1/ns/pid" -ef /proc/self/ns/pid ] || return
+    fi
     socket_group=$(stat -c %g /run/docker.sock 2>/dev/null)
     grep -Eqs -e "^Uid:.(0|$(id -u))[^0-9]" -e "^Groups:.*[^0-9]${socket_group:-none} " "/proc/$1/status"
 }
@@ -15,31 +17,45 @@ is_privileged() {
 # True if the command line of a privileged process matches $1. Any character of the pattern matches between arguments.
 has_process() {
     for match in $(set +f && grep -Eals "$1" /proc/[0-9]*/cmdline | cut -d / -f 3); do
-        ! is_privileged "$match" || return 0
+        if is_privileged "$match"; then
+            return 0
+        fi
     done
     return 1
 }
 
 # False while dockerd is down. A request would start it through its socket, even in the middle of its upgrade.
 is_runtime_up() {
-    [ "$runtime" != docker ] || { read -r pid </run/docker.pid; [ -e "/proc/${pid:-none}" ]; } 2>/dev/null ||
-        has_process '^([[:graph:]]*/)?dockerd[^[:print:]]'
+    [ "$runtime" = docker ] || return 0
+    read -r pid 2>/dev/null </run/docker.pid
+    [ -e "/proc/${pid:-none}" ] || has_process '^([[:graph:]]*/)?dockerd[^[:print:]]'
 }
 
 # list_containers FORMAT [OPTION…]: also lists the stopped ones.
-list_containers() { ! is_runtime_up || "$runtime" ps --all --format "$@"; }
+list_containers() {
+    if is_runtime_up; then
+        "$runtime" ps --all --format "$@"
+    fi
+}
 
 # Prints the IDs of the Compose project in the directory $1. The project's name can be set in too many ways.
 list_project() {
     resolved=$(timeout -s KILL 1 readlink -f -- "$1" 2>/dev/null)
     [ "${resolved:-$1}" = "$1" ] || set -- "$1" "$resolved"
-    for path; do list_containers '{{.ID}}' --filter "label=com.docker.compose.project.working_dir=$path" || return; done
+    for path; do
+        list_containers '{{.ID}}' --filter "label=com.docker.compose.project.working_dir=$path" || return
+    done
 }
 
 # Prints the ID of a running container that publishes the TCP port $1.
-find_publisher() { list_containers '{{.ID}} {{.Ports}}' --filter status=running | grep -m 1 ":$1->" | cut -d ' ' -f 1; }
+find_publisher() {
+    list_containers '{{.ID}} {{.Ports}}' --filter status=running | grep -m 1 ":$1->" | cut -d ' ' -f 1
+}
 
-report_autostart() { printf '%s\n' "$@" && exit 3; }
+report_autostart() {
+    printf '%s\n' "$@"
+    exit 3
+}
 
 # on-failure counts too, because a power cut is a failure.
 report_restart_policy() {
@@ -48,7 +64,9 @@ report_restart_policy() {
 }
 
 check_restart_policy() { # "ID…"
-    name=$([ -z "$1" ] || "$runtime" inspect --format '{{.Name}} {{.HostConfig.RestartPolicy.Name}}' $1 |
+    [ -n "$1" ] || return 0
+    # The policies always, unless-stopped and on-failure are matched by their first letter.
+    name=$("$runtime" inspect --format '{{.Name}} {{.HostConfig.RestartPolicy.Name}}' $1 |
         sed -n 's,^/*\([^ ]*\) [auo].*,\1,p' | head -n 1)
     [ -z "$name" ] || report_restart_policy "the container $name"
 }
@@ -56,8 +74,9 @@ check_restart_policy() { # "ID…"
 check_compose_files() {
     for file; do
         [ -f "$file" ] || continue
-        ! grep -Eqs '^[^#]*(restart|condition): *[^ #]*(always|unless-stopped|on-failure|any)' "$file" ||
+        if grep -Eqs '^[^#]*(restart|condition): *[^ #]*(always|unless-stopped|on-failure|any)' "$file"; then
             report_restart_policy "a service in $file"
+        fi
     done
 }
 

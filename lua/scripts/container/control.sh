@@ -35,22 +35,37 @@ case $1:$target in
 status:*) print_status ;;
 start:*)
     is_runtime_up || systemctl start docker.service || exit
-    case $target in /*) run_compose up -d ;; *) "$runtime" start "$target" ;; esac >/dev/null
+    case $target in
+    /*) run_compose up -d ;;
+    *) "$runtime" start "$target" ;;
+    esac >/dev/null
     ;;
 stop:*)
-    # Without containers, `compose restart` on a standby starts nothing.
+    # A project's containers are removed, so that `compose restart` on a standby starts nothing.
     find_containers
-    case ${ids:+$target} in /*) { run_compose down --remove-orphans || run_compose down; } >/dev/null 2>&1; find_containers ;; esac
+    case ${ids:+$target} in
+    /*)
+        { run_compose down --remove-orphans || run_compose down; } >/dev/null 2>&1
+        find_containers
+        ;;
+    esac
     [ -z "$ids" ] || "$runtime" stop $ids >/dev/null
     ;;
 kill:*)
-    # Even `stop -t 0` sends SIGTERM first. It follows for a container that is between two restarts.
+    # `stop -t 0` would send SIGTERM first. It runs after the kill, to catch a container between two restarts.
     find_containers
-    for id in $ids; do "$runtime" kill "$id" >/dev/null 2>&1; done
+    for id in $ids; do
+        "$runtime" kill "$id" >/dev/null 2>&1
+    done
     find_containers
     [ -z "$ids" ] || "$runtime" stop -t 0 $ids >/dev/null
     ;;
-explain:*) find_containers && for id in $ids; do "$runtime" logs --tail 2 "$id" 2>&1; done ;;
+explain:*)
+    find_containers
+    for id in $ids; do
+        "$runtime" logs --tail 2 "$id" 2>&1
+    done
+    ;;
 autostart:/*) check_project "$target" ;;
 autostart:*) find_containers && check_restart_policy "$ids" ;;
 esac

@@ -1,11 +1,19 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154  # follows common.sh
 # Exits with 3 if DRBD's settings are unsafe, and with 4 if DRBD is not up now or after a boot. Prints why.
-command -v drbdadm >/dev/null || { echo 'drbd-utils is not installed' && exit 4; }
+if ! command -v drbdadm >/dev/null; then
+    echo 'drbd-utils is not installed'
+    exit 4
+fi
 read_state
-[ "$role" != none ] || { echo "the DRBD resource $name is not up" && exit 4; }
+if [ "$role" = none ]; then
+    echo "the DRBD resource $name is not up"
+    exit 4
+fi
 check_settings || exit 3
 [ -d /run/systemd/system ] || exit 0
 target=$(systemd-escape --template=drbd@.target "$name")
-systemctl --quiet is-enabled "$target" drbd.service 2>/dev/null ||
-    { printf '%s\n' "nothing brings DRBD up at boot: systemctl enable '$target'" && exit 4; }
+if ! systemctl --quiet is-enabled "$target" drbd.service 2>/dev/null; then
+    printf '%s\n' "nothing brings DRBD up at boot: systemctl enable '$target'"
+    exit 4
+fi

@@ -19,32 +19,68 @@ read_state() {
             resource:role:*) role=${word#*:} ;;
             resource:suspended:*) suspended=${word#*:} ;;
             connection:role:Primary | connection:role:Secondary) peer_role=${word#*:} ;;
-            device:disk:*) case $disk in none | UpToDate) disk=${word#*:} ;; esac ;;
-            peer-device:peer-disk:*) case $peer_disk in none | UpToDate) peer_disk=${word#*:} ;; esac ;;
+            device:disk:*)
+                case $disk in none | UpToDate) disk=${word#*:} ;; esac
+                ;;
+            peer-device:peer-disk:*)
+                case $peer_disk in none | UpToDate) peer_disk=${word#*:} ;; esac
+                ;;
             esac
         done
     done <<END
 $events
 END
-    [ "$peer_role" != none ] || peer_disk=none
+    if [ "$peer_role" = none ]; then
+        peer_disk=none
+    fi
     if read -r pid 2>/dev/null <"$folder/$name.waiter" && is_handler "$pid"; then
         waiter=$pid
     fi
 }
 
 install_handler() {
-    mkdir -p "$folder" && printf '%s\n' "$handler_text" >"$folder/new.$$" && mv -f "$folder/new.$$" "$folder/fence-peer"
+    mkdir -p "$folder" || return
+    printf '%s\n' "$handler_text" >"$folder/new.$$" || return
+    mv -f "$folder/new.$$" "$folder/fence-peer"
+}
+
+# contains TEXT PART
+contains() {
+    case $1 in
+    *"$2"*) return 0 ;;
+    *) return 1 ;;
+    esac
 }
 
 # Prints the reason and fails, unless DRBD is set to suspend writes and wait for Baton when a primary loses its peer.
 check_settings() {
     settings=$(drbdsetup show --show-defaults "$name" && drbdadm dump "$name") || return
     live=$(printf '%s\n' "$settings" | sed '1,/^}/!d' | tr -s ' \t' '  ')
-    case $live in *' fencing resource-and-stonith;'*) ;; *) echo 'fencing is not resource-and-stonith' && return 1 ;; esac
-    case $live in *' fencing dont-care;'* | *' fencing resource-only;'*) echo 'a volume has weaker fencing' && return 1 ;; esac
-    case $live in *' protocol '[AB]';'*) echo 'the protocol is not C' && return 1 ;; esac
-    case $live in *' allow-two-primaries yes;'* | *' allow-two-primaries ;'*) echo 'allow-two-primaries is on' && return 1 ;; esac
+    problem=''
+    if ! contains "$live" ' fencing resource-and-stonith;'; then
+        problem='fencing is not resource-and-stonith'
+    elif contains "$live" ' fencing dont-care;' || contains "$live" ' fencing resource-only;'; then
+        problem='a volume has weaker fencing'
+    elif contains "$live" ' protocol A;' || contains "$live" ' protocol B;'; then
+        problem='the protocol is not C'
+    elif contains "$live" ' allow-two-primaries yes;' || contains "$live" ' allow-two-primaries ;'; then
+        problem='allow-two-primaries is on'
+    fi
+    if [ -n "$problem" ]; then
+        echo "$problem"
+        return 1
+    fi
+    # The resource's handler overrides that of the section "common", so the last one counts.
     settings=$({ drbdadm dump | sed -n '/^common/,/^}/p'; printf '%s\n' "$settings"; } | tr -s ' \t' '  ')
-    case ${settings##* fence-peer } in "\"$HANDLER\";"*) ;; *) echo "the handler fence-peer is not \"$HANDLER\"" && return 1 ;; esac
-    case $settings in *' become-primary-on '*) echo 'become-primary-on is set' && return 1 ;; esac
+    case ${settings##* fence-peer } in
+    "\"$HANDLER\";"*) ;;
+    *)
+        echo "the handler fence-peer is not \"$HANDLER\""
+        return 1
+        ;;
+    esac
+    if contains "$settings" ' become-primary-on '; then
+        echo 'become-primary-on is set'
+        return 1
+    fi
 }

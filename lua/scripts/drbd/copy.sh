@@ -5,11 +5,18 @@
 read_state
 case $3:$4 in
 state:*)
-    [ -e "$folder/fence-peer" ] && handler=yes || handler=no
+    handler=no
+    if [ -e "$folder/fence-peer" ]; then
+        handler=yes
+    fi
     echo "role=$role disk=$disk peer=$peer_disk suspended=$suspended waiter=$waiter handler=$handler"
     ;;
 install:*) install_handler ;;
-release:0) [ "$waiter" != 0 ] || drbdadm resume-io "$name" ;;
+release:0)
+    if [ "$waiter" = 0 ]; then
+        drbdadm resume-io "$name"
+    fi
+    ;;
 release:"$waiter") kill -s USR1 "$waiter" ;;
 refuse:"$waiter") [ "$waiter" = 0 ] || kill -s USR2 "$waiter" ;;
 outdate:*) drbdadm outdate "$name" ;;

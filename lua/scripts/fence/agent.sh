@@ -3,9 +3,17 @@
 # stdin, because everybody can read a command line. $3 names the parameter for $BATON_FENCE_SECRET.
 # The status exits with 0 if the power is on, and with 3 only if it is proven off.
 agent=$1 action=$2
-parameters=$(cat; [ -z "$3" ] || printf '%s=%s\n' "$3" "$BATON_FENCE_SECRET")
+parameters=$(
+    cat
+    [ -z "$3" ] || printf '%s=%s\n' "$3" "$BATON_FENCE_SECRET"
+)
 unset BATON_FENCE_SECRET
-fail() { printf '%s\n' "$*" >&2; exit 1; }
+
+fail() {
+    printf '%s\n' "$*" >&2
+    exit 1
+}
+
 command -v "$agent" >/dev/null || fail "$agent is not installed; correct the name, or install fence-agents"
 
 # An agent skips an unknown parameter, and may then act on the wrong machine. It also logs the skipped line to syslog,
@@ -13,8 +21,10 @@ command -v "$agent" >/dev/null || fail "$agent is not installed; correct the nam
 known=$(echo action=metadata | "$agent" 2>/dev/null | sed -n 's/.*<parameter name="\([^"]*\)".*/\1/p' | tr - _)
 [ "$(printf '%s' "$parameters" | grep -cv '^[A-Za-z0-9_-]*=')" = 0 ] || fail "the secret has more than one line"
 for name in $(printf '%s\n' "$parameters" | sed 's/=.*//'); do
-    [ -z "$known" ] || printf '%s\n' "$known" | grep -qxF -- "$(printf '%s' "$name" | tr - _)" ||
+    [ -n "$known" ] || break
+    if ! printf '%s\n' "$known" | grep -qxF -- "$(printf '%s' "$name" | tr - _)"; then
         fail "$agent has no parameter \"$name\"; see: man ${agent##*/}"
+    fi
 done
 
 run_agent() {
@@ -25,12 +35,16 @@ run_agent() {
 }
 
 run_agent "$action"
-[ $code != 0 ] || exit 0
+if [ $code = 0 ]; then
+    exit 0
+fi
 # Exit code 2 means "off". Shells and Python also exit with 2 for a broken program, so the output must confirm it.
 [ "$action $code" = "status 2" ] || fail "$last"
 printf '%s\n' "$output" | grep -qx 'Status: OFF' || fail "$last"
 [ "${agent##*/}" = fence_virsh ] || exit 3
 # fence_virsh also reports "off" if the host can't run virsh. In that case its list of machines is empty.
 run_agent list
-[ $code != 0 ] || ! printf '%s\n' "$output" | grep -q '^[^ ]*,$' || exit 3
+if [ $code = 0 ] && printf '%s\n' "$output" | grep -q '^[^ ]*,$'; then
+    exit 3
+fi
 fail "fence_virsh lists no machine; check that its user can run virsh on the host ($last)"

@@ -4,28 +4,41 @@
 verb=$1 name=$2 file=/etc/baton-fence/$2.nft PATH=$PATH:/usr/sbin:/sbin
 shift 2
 set -e
-fail() { echo "$*" >&2; exit 1; }
+
+fail() {
+    echo "$*" >&2
+    exit 1
+}
+
 tables=$(nft list tables)
 case $verb in
 ask)
-    if [ -e "$file" ] || echo "$tables" | grep -qxF "table inet $name"; then exit 3; fi
-    exit 0 ;;
+    if [ -e "$file" ] || echo "$tables" | grep -qxF "table inet $name"; then
+        exit 3
+    fi
+    exit 0
+    ;;
 give)
     rm -f "$file"
     sync /etc/baton-fence
-    exec nft "add table inet $name; delete table inet $name" ;;
+    exec nft "add table inet $name; delete table inet $name"
+    ;;
 esac
 grep -qs '^include "/etc/baton-fence/\*.nft"' /etc/nftables.conf /etc/sysconfig/nftables.conf ||
     fail 'a reboot would end the fence: nftables.conf lacks include "/etc/baton-fence/*.nft"'
-[ ! -d /run/systemd/system ] || systemctl -q is-enabled nftables ||
+if [ -d /run/systemd/system ] && ! systemctl -q is-enabled nftables; then
     fail 'a reboot would end the fence: nftables.service is not enabled'
+fi
 [ "$verb" = cut ] || exec ip -o address show
 mkdir -p /etc/baton-fence
 {
     echo "add table inet $name; flush table inet $name"
     echo "add chain inet $name fence { type filter hook prerouting priority -300; }"
     for address; do
-        case $address in *:*) family=ip6 ;; *) family=ip ;; esac
+        case $address in
+        *:*) family=ip6 ;;
+        *) family=ip ;;
+        esac
         echo "add rule inet $name fence $family saddr $address drop"
     done
 } >"$file.new"

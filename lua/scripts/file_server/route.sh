@@ -1,6 +1,9 @@
 # shellcheck shell=sh
 # Prints the address of the file server of the mount $1, and the address from which this node reaches it.
-fail() { printf '%s\n' "$*" >&2; exit 1; }
+fail() {
+    printf '%s\n' "$*" >&2
+    exit 1
+}
 mount=$(timeout -s KILL 5 findmnt -n -o FSTYPE,OPTIONS -T "$1/." | tail -n 1)
 case $mount in
 nfs*,addr=* | cifs*,addr=* | smb3*,addr=*) ;;
@@ -10,6 +13,8 @@ server=${mount##*,addr=}
 route=$(ip -o route get "${server%%,*}") || exit 1
 # shellcheck disable=SC2086  # "10.9.0.9 dev eth0 src 10.9.0.1 uid 0"
 set -- $route
-[ "$1" != local ] || fail "this node serves the share itself"
+if [ "$1" = local ]; then
+    fail "this node serves the share itself"
+fi
 source=${route##* src }
 echo "$1 ${source%% *}"

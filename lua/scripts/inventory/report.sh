@@ -22,7 +22,7 @@ mask_names() {
         { for (i = 1; i <= count; i++) $0 = mask($0, names[i]); print }'
 }
 
-# Puts the name that each line has at the requested level before the line.
+# Prefixes each line with its name at the requested level: its topic, bucket or key.
 name_lines() {
     awk -F '\t' 'function find_bucket(key,    i, sum) {
             for (i = length(key); i > 0; i--) sum = (sum * 31 + code[substr(key, i, 1)]) % 251

@@ -46,7 +46,9 @@ has_processes() {
 
 # Sends the signal $1 to all processes in $cgroup.
 signal_cgroup() {
-    for pid in $(list_cgroup); do kill -s "$1" "$pid" || :; done
+    for pid in $(list_cgroup); do
+        kill -s "$1" "$pid" || :
+    done
 } 2>/dev/null
 
 kill_cgroup() {

@@ -18,7 +18,9 @@ print_drop_in() {
 
 # A unit with neither a process nor a port has only an effect, such as a mount, which its ExecStop must undo.
 suspend_unit() {
-    case $id:$unit_state in *:stopped) return ;; *.service:*) ;; *) return ;; esac
+    if [ "${id##*.}" != service ] || [ "$unit_state" = stopped ]; then
+        return 0
+    fi
     has_processes || [ -n "$kill_listeners" ] || return
     signal_cgroup STOP
     units="$units $id" cgroups="$cgroups $cgroup"
@@ -33,7 +35,8 @@ install_drop_ins() {
         --setenv=FILES="$drop_ins" --setenv=SCRIPT=/proc/$$ \
         sh -c 'while [ -e $$SCRIPT ]; do sleep 0.1; done; ! rm $$FILES 2>/dev/null || systemctl daemon-reload' || return
     for file in $drop_ins; do
-        id=${file%.d/*} id=${id##*/}
+        id=${file%.d/*}
+        id=${id##*/}
         (umask 022 && mkdir -p "${file%/*}" && print_drop_in >"$file")
     done
     systemctl daemon-reload
@@ -46,7 +49,9 @@ fi
 [ -z "$units" ] || install_drop_ins
 # The listeners die first, because the death of the unit's main process begins its ExecStop.
 sh -c "$kill_listeners"
-for cgroup in $cgroups; do kill_cgroup; done
+for cgroup in $cgroups; do
+    kill_cgroup
+done
 "$@"
 code=$?
 if [ -n "$units" ]; then

@@ -16,7 +16,9 @@ list_tree() {
         function print_tree(list,    pids, count, i) {
             count = split(list, pids, " ")
             for (i = 1; i <= count; i++) {
-                if (!seen[pids[i]]++) { print pids[i]; print_tree(children[pids[i]]) }
+                if (seen[pids[i]]++) continue
+                print pids[i]
+                print_tree(children[pids[i]])
             }
         }
         { children[$NF] = children[$NF] " " $3 }
@@ -28,7 +30,10 @@ find_role() {
     role=service
     case $uid in 0 | "$(id -u)") return ;; esac
     user=${unit:+$(systemctl show --value -p User -- "$unit")}
-    case $user in '' | root) user=0 ;; *[!0-9]*) user=$(id -u -- "$user") ;; esac
+    case $user in
+    '' | root) user=0 ;;
+    *[!0-9]*) user=$(id -u -- "$user") ;;
+    esac
     case ${user:-0}:$uid in
     "$uid:$uid") ;;
     0:"$NOBODY") role=stranger ;;
@@ -42,7 +47,9 @@ list_publishers() {
     published=$("$runtime" ps --format '{{.ID}} {{.Ports}}') || return
     echo "$sockets" | while read -r owner _ address; do
         case $address in '*' | ::) address=0.0.0.0 ;; esac
-        [ "$owner" != 0 ] || echo "$published" | grep -F " $address:$port->" | cut -d ' ' -f 1
+        if [ "$owner" = 0 ]; then
+            echo "$published" | grep -F " $address:$port->" | cut -d ' ' -f 1
+        fi
     done
 }
 
@@ -51,7 +58,9 @@ find_container() {
     cgroups=$(cat "/proc/$1/cgroup") mounts=''
     for runtime in docker podman; do
         command -v $runtime >/dev/null || continue
-        [ $runtime = podman ] || [ -e /run/docker.pid ] || continue # A request would start dockerd.
+        if [ $runtime = docker ] && [ ! -e /run/docker.pid ]; then
+            continue # A request would start dockerd.
+        fi
         container=$(echo "$cgroups" | grep -oE '[0-9a-f]{64}' | head -n 1)
         if [ -z "$container" ] && [ "$uid" = 0 ]; then
             container=$(list_publishers) || return
@@ -98,13 +107,17 @@ find_used_data() {
     $is_complete && [ -z "$(printf '%s\n' "$data" | select_below "$mounts")" ]
 } 2>/dev/null
 
-# Sets $verdict for the process $1 of $uid, and $tree to the processes that share it. A candidate is the service's user
-# if it owns data that it uses. If that can't be checked, only a system account may be.
+# Sets $verdict for the process $1 of $uid, and $tree to the processes with the same verdict. A candidate is the
+# service's user if it owns data that it uses. If that can't be checked, a system account is "unsure", a person "other".
 judge_process() {
     verdict=other container='' tree=$1
-    [ $role != stranger ] || return 0
+    if [ $role = stranger ]; then
+        return 0
+    fi
     doubt=unsure tree=$(list_tree "$1")
-    [ $role = service ] || [ "$uid" -lt $FIRST_PERSON ] || doubt=other
+    if [ $role != service ] && [ "$uid" -ge $FIRST_PERSON ]; then
+        doubt=other
+    fi
     find_used_data "$1" || verdict=$doubt
     [ -n "$used" ] || return 0
     owners=$uid
@@ -120,15 +133,19 @@ judge_process() {
 
 # Prints "VERDICT STATE PID [RUNTIME CONTAINER]" for the listeners of $uid. PID is "none" if no process is visible.
 judge_listeners() {
-    # A stranger's process is only named. Its many open files must not cost the request its verdict.
+    # A stranger's process is needed only for its name. The search is limited, or many open files could cause a timeout.
     seconds=''
-    [ $role != stranger ] || seconds=1
+    if [ $role = stranger ]; then
+        seconds=1
+    fi
     holders=$(list_holders "$uid" $seconds) judged=''
     for holder in ${holders:-none}; do
         case "$judged " in *" $holder "*) continue ;; esac
         judge_process "$holder"
         echo "$verdict running $holder ${container:+$runtime $container}"
-        [ $role != stranger ] || break
+        if [ $role = stranger ]; then
+            break
+        fi
         judged=$judged$(printf ' %s' $tree)
         record_processes "$uid" $verdict "$holder"
     done
@@ -139,9 +156,13 @@ judge_former_listeners() {
     list_recorded | while read -r uid former verdict; do
         if [ "$verdict" = unsure ]; then
             find_role
-            [ $role != stranger ] && list_holders "$uid" | grep -qx "$former" && continue
+            if [ $role != stranger ] && list_holders "$uid" | grep -qx "$former"; then
+                continue
+            fi
             judge_process "$former"
-            [ $role:$verdict != service:other ] || verdict=unsure
+            if [ $role = service ] && [ $verdict = other ]; then
+                verdict=unsure
+            fi
             record_processes "$uid" $verdict "$former"
         fi
         [ $verdict = other ] || echo "$verdict stopping $former"
@@ -156,7 +177,7 @@ judge_all() {
     judge_former_listeners
 }
 
-# Prints the status line for the gravest verdict. A name has no characters that could change the line's meaning.
+# Prints the status line for the most serious verdict. The process name is filtered, so that it can't forge a status.
 print_verdict() {
     set -- $(for verdict in own unsure other; do echo "$findings" | grep "^$verdict "; done)
     if [ $# = 0 ]; then
@@ -180,11 +201,16 @@ end_own() {
     tree=$(list_tree $pids)
     record_processes 0 own $tree
     # As in systemd, all processes get the signal. PostgreSQL would otherwise wait for its idle clients.
-    if [ "$action" = stop ]; then kill -s TERM $tree; else kill -s KILL $tree; fi
+    if [ "$action" = stop ]; then
+        kill -s TERM $tree
+    else
+        kill -s KILL $tree
+    fi
     polls=$((${BATON_SECONDS:-86400} * 20 + 20))
     for pid in $tree; do
         while read_start_time "$pid"; do
-            [ $((polls -= 1)) -gt 0 ] || return
+            polls=$((polls - 1))
+            [ $polls -gt 0 ] || return
             sleep 0.05
         done
     done
@@ -192,4 +218,8 @@ end_own() {
 
 read_sockets
 findings=$(judge_all)
-if [ "$action" = identify ]; then print_verdict; else end_own; fi
+if [ "$action" = identify ]; then
+    print_verdict
+else
+    end_own
+fi

@@ -13,7 +13,9 @@ read_start_time() {
     # shellcheck disable=SC2086  # split into fields
     set -- ${stat##*) }
     process_state=$1 threads=${18} born=${20}
-    [ "$process_state" != Z ] || [ "$threads" != 1 ]
+    if [ "$process_state" = Z ]; then
+        [ "$threads" != 1 ]
+    fi
 } 2>/dev/null
 
 # record_processes UID VERDICT PID…

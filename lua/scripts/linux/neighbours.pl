@@ -12,17 +12,22 @@
 my $mode = shift;
 $0 = "baton-$mode";
 my $broadcast = chr(255) x 6;
-my ($interface, $six, $ip, $raw, %sockets, %dumps);
+my ($interface, $is_ipv6, $ip, $raw, %sockets, %dumps);
 
 # Opens a raw socket for an interface. Returns false on failure, or if the interface is not Ethernet (ARPHRD_ETHER).
 sub open_interface {
     ($interface, my $text) = @_;
-    ($six, $ip) = (scalar $text =~ /:/, parse_address($text));
-    # AF_NETLINK, AF_INET6 with IPPROTO_ICMPV6, or AF_PACKET; SOCK_RAW. "promote" avoids a packet socket, because
-    # closing one takes 10 ms and would delay the failover.
-    if (!($raw = $sockets{$interface, $six})) {
-        socket $raw, $mode eq "promote" ? 16 : $six ? 10 : 17, 3, $six ? 58 : 0 or return;
-        $sockets{$interface, $six} = $raw;
+    $is_ipv6 = $text =~ /:/;
+    $ip = parse_address($text);
+    $raw = $sockets{$interface, $is_ipv6};
+    if (!$raw) {
+        # AF_INET6 with IPPROTO_ICMPV6, or AF_PACKET
+        my ($family, $protocol) = $is_ipv6 ? (10, 58) : (17, 0);
+        # AF_NETLINK: closing a packet socket takes 10 ms, which would delay the failover.
+        $family = 16 if $mode eq "promote";
+        # SOCK_RAW
+        socket $raw, $family, 3, $protocol or return;
+        $sockets{$interface, $is_ipv6} = $raw;
     }
     return !get_ifindex() || unpack("S", read_interface(0x8927)) == 1;
 }
@@ -56,7 +61,8 @@ sub send_netlink {
 # Returns the netlink messages of all addresses of the current family.
 sub dump_addresses {
     # RTM_GETADDR, NLM_F_REQUEST | NLM_F_DUMP
-    my ($netlink, @messages) = send_netlink(22, 0x301, pack "C x7", $six ? 10 : 2);
+    my $netlink = send_netlink(22, 0x301, pack "C x7", $is_ipv6 ? 10 : 2);
+    my @messages;
     while (sysread $netlink, my $buffer, 65536) {
         while (my ($length, $type) = unpack "L S", $buffer) {
             # RTM_NEWADDR
@@ -70,15 +76,22 @@ sub dump_addresses {
 # Returns the netlink attributes of the address if the interface has it. bind() can't test this, because with
 # ip_nonlocal_bind it succeeds for any address.
 sub find_address {
-    my $messages = $mode =~ /-all/ ? $dumps{$six} //= dump_addresses() : dump_addresses();
-    for (grep { index($_, $ip) >= 0 } @$messages) {
-        my ($flags, $on, $rest) = unpack "x18 C x L a*", $_;
+    # A mode that handles many addresses at once reads the list only once.
+    delete $dumps{$is_ipv6} if $mode !~ /-all/;
+    $dumps{$is_ipv6} //= dump_addresses();
+    for (grep { index($_, $ip) >= 0 } @{$dumps{$is_ipv6}}) {
+        my ($flags, $ifindex, $rest) = unpack "x18 C x L a*", $_;
         my %found;
         while (my ($size, $key) = unpack "S S", $rest) {
-            $found{$key} = substr substr($rest, 0, $size + 3 & ~3, ""), 4, $size - 4;
+            my $padded_size = ($size + 3) & ~3;
+            my $attribute = substr $rest, 0, $padded_size, "";
+            $found{$key} = substr $attribute, 4, $size - 4;
         }
-        # IFA_LOCAL, IFA_ADDRESS; IFA_F_TENTATIVE | IFA_F_DADFAILED
-        return \%found if $on == get_ifindex() && ($found{2} // $found{1}) eq $ip && !($flags & 0x48);
+        # IFA_LOCAL, IFA_ADDRESS
+        my $address = $found{2} // $found{1};
+        # IFA_F_TENTATIVE | IFA_F_DADFAILED
+        my $is_usable = !($flags & 0x48);
+        return \%found if $ifindex == get_ifindex() && $address eq $ip && $is_usable;
     }
     return;
 }
@@ -114,7 +127,11 @@ sub send_ndp {
 sub send_announcement {
     my ($count) = @_;
     my $found = find_address() or return;
-    return send_arp($count % 2 ? (2, $ip, get_mac()) : (1, $ip, $broadcast)) if !$six;
+    if (!$is_ipv6) {
+        # ARPOP_REPLY, ARPOP_REQUEST
+        return send_arp(2, $ip, get_mac()) if $count % 2;
+        return send_arp(1, $ip, $broadcast);
+    }
     open my $forwarding, "<", "/proc/sys/net/ipv6/conf/$interface/forwarding";
     send_ndp(136, <$forwarding> > 0 ? 0xa0 : 0x20, 2, parse_address("ff02::1"));
     deprecate_address($found);
@@ -122,20 +139,28 @@ sub send_announcement {
 
 # Announces each address read from stdin. The first announcement may be lost, so a child process repeats it.
 sub announce_from_stdin {
-    ($SIG{CHLD}, $|) = ("IGNORE", 1);
+    $SIG{CHLD} = "IGNORE";
+    $| = 1;
     while (my $line = <STDIN>) {
-        open_interface(split " ", $line) or print($line), next;
+        if (!open_interface(split " ", $line)) {
+            print $line;
+            next;
+        }
         send_announcement(0);
-        next if fork // 1;
+        my $child = fork;
+        next if !defined $child || $child > 0;
         my @gaps = (0.05, 0.2, 1, 3);
-        while (my $gap = shift @gaps) { select undef, undef, undef, $gap; send_announcement(scalar @gaps) }
+        while (my $gap = shift @gaps) {
+            select undef, undef, undef, $gap;
+            send_announcement(scalar @gaps);
+        }
         exit;
     }
 }
 
 # Asks who uses the IP address (RFC 5227, 2.1.1, and RFC 4861, 7.2.2). Returns false on failure.
 sub send_probe {
-    if ($six) {
+    if ($is_ipv6) {
         # SOL_SOCKET, SO_BINDTODEVICE
         setsockopt $raw, 1, 25, "$interface\0";
         return send_ndp(135, 0, 1, substr(parse_address("ff02::1:ff00:0"), 0, 13) . substr $ip, 13);
@@ -161,14 +186,20 @@ sub read_replies {
 
 # Selects the address of a word "ip=ADDRESS@INTERFACE". Returns whether this node has it, on a link that is up.
 sub open_word {
+    my ($address, $name) = $_[0] =~ /^ip=(.+)@(.+)/ or return;
+    open_interface($name, $address) or return;
     # SIOCGIFFLAGS, IFF_RUNNING
-    $_[0] =~ /^ip=(.+)@(.+)/ && open_interface("$2", "$1") && unpack("S", read_interface(0x8913)) & 0x40 && find_address();
+    my $is_running = unpack("S", read_interface(0x8913)) & 0x40;
+    return $is_running && find_address();
 }
 
 # Returns the MAC addresses of this node's interfaces, which may answer each other's probes.
 sub list_own_macs {
     open my $devices, "<", "/proc/net/dev";
-    return map { ($interface) = /([^ :]+):/ ? $1 : ""; get_mac() } <$devices>;
+    return map {
+        $interface = /([^ :]+):/ ? $1 : "";
+        get_mac();
+    } <$devices>;
 }
 
 if ($mode eq "promote") {
@@ -177,10 +208,15 @@ if ($mode eq "promote") {
     send_netlink(19, 1, pack("x4 L x8", get_ifindex())
         . pack_attribute(26, pack_attribute(2, pack_attribute(1, pack_attribute(20, pack "L", 1)))));
 } elsif ($mode eq "probe") {
-    open_interface(@ARGV) && send_probe() or exit 1;
+    open_interface(@ARGV) or exit 1;
+    send_probe() or exit 1;
     print join(":", unpack "(H2)6", $_), "\n" for keys %{read_replies()->{$ip}};
 } elsif ($mode eq "unique-all") {
-    my %asked = map { open_word($_) && send_probe() ? ($_, "$ip") : () } @ARGV or exit;
+    my %asked;
+    for my $word (@ARGV) {
+        $asked{$word} = $ip if open_word($word) && send_probe();
+    }
+    exit if !%asked;
     my $replies = read_replies();
     my @own = %$replies ? list_own_macs() : ();
     delete @$_{@own} for values %$replies;

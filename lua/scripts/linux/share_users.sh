@@ -10,17 +10,26 @@ run_in() {
     shift 2
     $as sh -c '
         cd -P -- "$1" || exit 1
-        [ "$PWD" = "$1" ] || { printf "%s leads through a symbolic link\n" "$1" >&2 && exit 1; }
-        [ -O . ] || [ "$(id -u)" != 0 ] || { printf "%s does not belong to root\n" "$1" >&2 && exit 1; }
+        if [ "$PWD" != "$1" ]; then
+            printf "%s leads through a symbolic link\n" "$1" >&2
+            exit 1
+        fi
+        if [ ! -O . ] && [ "$(id -u)" = 0 ]; then
+            printf "%s does not belong to root\n" "$1" >&2
+            exit 1
+        fi
         shift
         umask 022
         '"$run_script" sh "$run_directory" "$@"
 }
 
+is_real_directory() { [ ! -h "$1" ] && [ -d "$1" ]; }
+
 # Sets $as to a command prefix that runs a program as the owner of the directory $1. Fails if that is root. The owner
 # can inspect the program, so it gets neither root's group nor root's environment.
 become_owner() {
-    [ ! -h "$1" ] && [ -d "$1" ] && owner=$(stat -c %u:%g -- "$1") || return
+    is_real_directory "$1" || return
+    owner=$(stat -c %u:%g -- "$1") || return
     case $owner in
     0:*) return 1 ;;
     *:0) owner=${owner%:*}:65534 ;;
@@ -32,9 +41,14 @@ try_places() { # FUNCTION DIRECTORY…
     callback=$1 tries=20
     shift
     for place; do
-        [ ! -h "${place%/*}" ] && become_owner "$place" || continue
-        ! "$callback" || return 0
-        [ $((tries -= 1)) -gt 0 ] || break
+        if [ -h "${place%/*}" ] || ! become_owner "$place"; then
+            continue
+        fi
+        if "$callback"; then
+            return 0
+        fi
+        tries=$((tries - 1))
+        [ $tries -gt 0 ] || break
     done
     return 1
 }
@@ -43,49 +57,72 @@ try_places() { # FUNCTION DIRECTORY…
 # first for the share itself, and then as the owners of the share and of its directories, two levels deep.
 try_on_share() {
     place=$1 as=''
-    ! "$2" || return 0
-    [ "$(id -u)" = 0 ] && top=$(readlink -f -- "$1") || return
+    if "$2"; then
+        return 0
+    fi
+    [ "$(id -u)" = 0 ] || return
+    top=$(readlink -f -- "$1") || return
     try_places "$2" "$top" "$top"/* || try_places "$2" "$top"/*/*
 }
 
-# Sets $is_squashed to whether root is denied files of its own in $top. Fails if the share gives no answer to that. The
-# test file's name is in no command line before the file exists.
+# Sets $is_squashed to true if root can't create a file that it owns in $top. Fails on any other error. The name of the
+# test file appears in no command line before the file exists, so no user can create it first.
 test_root_squash() {
     read -r trial </proc/sys/kernel/random/uuid
-    answer=$(exec 2>&1; set -C; exec 3>"$top/.baton-$trial"; [ -O /proc/self/fd/3 ] && echo own || echo mapped)
+    answer=$(
+        exec 2>&1
+        set -C
+        exec 3>"$top/.baton-$trial"
+        if [ -O /proc/self/fd/3 ]; then
+            echo own
+        else
+            echo mapped
+        fi
+    )
     rm -f -- "$top/.baton-$trial" 2>/dev/null
     case $answer in
     own) is_squashed=false ;;
     mapped | *'Permission denied' | *'not permitted') is_squashed=true ;;
-    *) printf '%s\n' "$top: ${answer##*: }" >&2 && return 1 ;;
+    *)
+        printf '%s\n' "$top: ${answer##*: }" >&2
+        return 1
+        ;;
     esac
 }
 
 # True if only root can have put .baton-fence at the top of the share, where it may also belong to another user.
 has_root_fence_directory() {
-    [ ! -h "$top/.baton-fence" ] && [ -d "$top/.baton-fence" ] || return
-    [ ! -O "$top/.baton-fence" ] || return 0
+    is_real_directory "$top/.baton-fence" || return
+    if [ -O "$top/.baton-fence" ]; then
+        return 0
+    fi
     [ -n "$(find "$top" -maxdepth 0 -user 0 ! -perm /022)" ] && become_owner "$top/.baton-fence"
 }
 
 # Creates root's .baton-fence at the top of the share. Whatever another user has put there is moved aside.
 make_root_fence_directory() {
-    ! mkdir -m 755 -- "$top/.baton-fence" 2>/dev/null || return 0
-    ! has_root_fence_directory || return 0 # Another node was faster.
+    if mkdir -m 755 -- "$top/.baton-fence" 2>/dev/null; then
+        return 0
+    fi
+    if has_root_fence_directory; then
+        return 0 # Another node was faster.
+    fi
     read -r aside </proc/sys/kernel/random/uuid
     mv -T -- "$top/.baton-fence" "$top/.baton-foreign-$aside" 2>/dev/null
     mkdir -m 755 -- "$top/.baton-fence"
 }
 
-# Sets $marker to the directory that shows a .baton-fence in $place. Below the top of the share it names the place, so
-# that a copy of the service's data is not mistaken for the directory that the watcher uses.
+# Sets $marker to the directory whose existence marks the .baton-fence in $place as valid. Below the top of the share,
+# its name has a checksum of $place, so that a copy of the service's data is not mistaken for the watcher's directory.
 find_marker() {
     marker=$place/.baton-fence
     [ "$place" = "$top" ] || marker=$marker/.at-$(printf %s "${place#"$top"}" | cksum | cut -d ' ' -f 1)
 }
 
 has_user_fence_directory() {
-    $as test ! -h "$place/.baton-fence" -a -d "$place/.baton-fence" && find_marker && $as test -d "$marker"
+    $as test ! -h "$place/.baton-fence" -a -d "$place/.baton-fence" || return
+    find_marker
+    $as test -d "$marker"
 }
 
 make_user_fence_directory() {
@@ -96,9 +133,12 @@ make_user_fence_directory() {
 # find_user_fence_directory [create]: sets $place and $as. An existing .baton-fence wins, so that all nodes use the same.
 find_user_fence_directory() {
     if ! try_on_share "$top" has_user_fence_directory; then
-        [ -n "$1" ] && try_on_share "$top" make_user_fence_directory || return
+        [ -n "$1" ] || return
+        try_on_share "$top" make_user_fence_directory || return
     fi
-    [ -n "$as" ] || become_owner "$place/.baton-fence" || :
+    if [ -z "$as" ]; then
+        become_owner "$place/.baton-fence" || :
+    fi
 }
 
 # find_fence_path SHARE/.baton-fence/REST [create]: sets $path to where that path really is, and $as for run_in. Other

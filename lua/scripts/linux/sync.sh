@@ -3,10 +3,16 @@
 # skipped, and an automount is not triggered.
 for directory; do
     type=$(awk -v path="$directory" '$2 == path { type = $3 } END { print type }' /proc/self/mounts)
-    [ "$type" = autofs ] || error=$(sync -f -- "$directory" 2>&1) || case $error in
+    if [ "$type" = autofs ] || error=$(sync -f -- "$directory" 2>&1); then
+        continue
+    fi
+    case $error in
     *'No such file'*) ;;
     # The file server has refused some writes, so they can't arrive later. The kernel reports that once.
-    *'No space left'* | *uota\ exceeded*) sync -f -- "$directory" || sync -f -- "$directory" || exit 1 ;;
-    *) printf '%s\n' "$error" >&2 && exit 1 ;;
+    *'No space left'* | *[Qq]'uota exceeded'*) sync -f -- "$directory" || sync -f -- "$directory" || exit 1 ;;
+    *)
+        printf '%s\n' "$error" >&2
+        exit 1
+        ;;
     esac
 done

@@ -4,13 +4,20 @@
 # Follows find_owner.sh and state.sh, and is followed by copy.sh, which describes the arguments.
 from=$1 to=$2 kept=$3 since=$4 how=$5 user=$(id -u)
 shift 5
-die() { printf '%s\n' "$*" >&2; exit 1; }
+
+die() {
+    printf '%s\n' "$*" >&2
+    exit 1
+}
+
 advice="The copy runs as user $user, who controls the local folder: correct the owners with chown -R"
 
 # An empty mount point belongs to root, so it must be recognised before any owner is blamed.
 not_a_pair="$from is not the folder of the first copy: its file .baton-pair is missing. Is its disk mounted?"
 if [ -s "$kept/.baton-pair" ]; then
-    [ -s "$from/.baton-pair" ] && [ -s "$to/.baton-pair" ] || die "$not_a_pair"
+    if [ ! -s "$from/.baton-pair" ] || [ ! -s "$to/.baton-pair" ]; then
+        die "$not_a_pair"
+    fi
 else
     first=$(find "$from/." -mindepth 1 ! -path '*/.baton-*' -print -quit) || exit 1
     [ -n "$first" ] || die "$from is empty. Is its disk mounted?"

@@ -4,18 +4,27 @@
 # suffix of the marker for a file that did not exist.
 set -e
 path=$(readlink -f -- "$1") || path=$1
-sum=$(sha256sum <"$2"); old=
-[ ! -e "$path" ] || old=$(sha256sum <"$path")
+sum=$(sha256sum <"$2")
+old=''
+if [ -e "$path" ]; then
+    old=$(sha256sum <"$path")
+fi
 if [ "${sum%% *}" != "$3" ]; then
-    echo "the written file has a wrong checksum" >&2; exit 1
+    echo "the written file has a wrong checksum" >&2
+    exit 1
 fi
 if [ -n "$4" ] && [ "${old%% *}" != "$4" ]; then
-    echo "the file was changed by another program" >&2; exit 1
+    echo "the file was changed by another program" >&2
+    exit 1
 fi
 sync -- "$2" 2>/dev/null || sync
 keep=$path$5 n=1
-while [ -n "$5" ] && [ -e "$keep" ] && ! { [ -f "$keep" ] && cmp -s -- "$path" "$keep"; }; do
-    n=$((n + 1)) && keep=$path$5-$n
+while [ -n "$5" ] && [ -e "$keep" ]; do
+    if [ -f "$keep" ] && cmp -s -- "$path" "$keep"; then
+        break
+    fi
+    n=$((n + 1))
+    keep=$path$5-$n
 done
 if [ -z "$5" ]; then
     :

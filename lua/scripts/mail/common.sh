@@ -14,7 +14,11 @@ require_postfix() {
 }
 
 # read_text FILE: prints the lines that are neither empty nor comments.
-read_text() { [ ! -f "$1" ] || grep -av '^[[:space:]]*\(#\|$\)' "$1"; }
+read_text() {
+    if [ -f "$1" ]; then
+        grep -av '^[[:space:]]*\(#\|$\)' "$1"
+    fi
+}
 
 # list_words SETTING: prints the items of a list, which may be in files.
 list_words() {
@@ -87,7 +91,8 @@ has_system_logins() { printf '%s\n' "$dovecot" | grep -Eq '^userdb( passwd[[:spa
 
 # Prints the files of Dovecot's user databases. A variable in a path, such as the domain, matches any name.
 list_user_files() {
-    for pattern in $(get_dovecot '.*(passdb|userdb).*/args|.*passwd_file_path' | sed -E 's/%([{][^}]*[}]|[A-Z0-9.]*[a-z])/*/g'); do
+    patterns=$(get_dovecot '.*(passdb|userdb).*/args|.*passwd_file_path' | sed -E 's/%([{][^}]*[}]|[A-Z0-9.]*[a-z])/*/g')
+    for pattern in $patterns; do
         case $pattern in
         /*)
             # shellcheck disable=SC2086  # expands the pattern
@@ -97,5 +102,5 @@ list_user_files() {
     done | sort -u
 }
 
-# list_content FILE: prints the entries for a file whose lines must not be named, and whose order counts.
+# list_content FILE: prints a file's lines as entries with one common key, because they may be secret. Their order counts.
 list_content() { read_text "$1" | awk -v topic="$1" '{ print topic "\tthe content\t" NR " " $0 }'; }

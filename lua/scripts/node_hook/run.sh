@@ -3,7 +3,9 @@
 # "loss" or "none". The other arguments are environment variables. The command runs in the background, for at most a
 # minute. This script waits a second for it, and exits with 3 if the most recent command has failed.
 state=${BATON_RUNTIME:-/run}/baton-hook-$1 event='' role=''
-[ -d "$state" ] || mkdir -m 700 "$state" || exit 1
+if [ ! -d "$state" ]; then
+    mkdir -m 700 "$state" || exit 1
+fi
 read -r role 2>/dev/null <"$state/role"
 case $2:$role in
 gain:gain) ;;
@@ -12,15 +14,23 @@ loss:gain) event=loss line=$4 ;;
 esac
 shift 4
 if [ -n "$event" ]; then
-    echo $event >"$state/role" && : >"$state/$event" || exit 1
+    echo $event >"$state/role" || exit 1
+    : >"$state/$event" || exit 1
     (
         flock 9
         env "$@" BATON_EVENT=$event timeout -s KILL 60 sh -c "$line" >"$state/output" 2>&1 9>&-
         echo "$? $(tail -n 1 "$state/output")" >"$state/$event"
     ) 9>>"$state/lock" </dev/null >/dev/null 2>&1 &
     role=$event tries=0
-    until [ -s "$state/$role" ] || [ $((tries += 1)) -gt 50 ]; do sleep 0.02; done
+    while [ ! -s "$state/$role" ] && [ $tries -lt 50 ]; do
+        sleep 0.02
+        tries=$((tries + 1))
+    done
 fi
-[ -n "$role" ] && read -r code words <"$state/$role" && [ "$code" != 0 ] || exit 0
+[ -n "$role" ] || exit 0
+read -r code words <"$state/$role" || exit 0
+if [ "$code" = 0 ]; then
+    exit 0
+fi
 printf '%s\n' "on_$role has exited with $code${words:+: $words}" >&2
 exit 3

@@ -9,6 +9,9 @@
 #   meta           the output of meta_data.awk
 #   result         the last monitor action: "CODE BEGAN ENDED PID…" with uptimes, and a line with the reason
 #   mark           "started": the resource was started or seen running; "idle": it was not, and a stop has run; or empty
+#
+# The exit codes of an agent: 0 success, 2 invalid arguments, 3 not implemented, 5 not installed, 6 not configured,
+# 7 not running, 8 promoted, 190 and 191 degraded. 137 means that the action has timed out.
 environment=$2 agent=$3 parser=$4 configured_interval=$5 state=/run/baton-ocf/$1.${6:?}
 MONITOR_STOPPED_EVERY=60 # seconds
 
@@ -24,22 +27,28 @@ open_state() {
 # Sets $mark, $problem, and the times in seconds.
 read_state() {
     mark='' problem='' start_timeout=0 stop_timeout=0 monitor_timeout=0 interval=0 validate_timeout=0
+    read -r mark 2>/dev/null <"$state/mark"
     {
-        read -r mark <"$state/mark"
-        { read -r start_timeout stop_timeout monitor_timeout interval validate_timeout && read -r problem; } <"$state/meta"
-    } 2>/dev/null
+        read -r start_timeout stop_timeout monitor_timeout interval validate_timeout
+        read -r problem
+    } 2>/dev/null <"$state/meta"
     monitor_timeout=$((monitor_timeout ? monitor_timeout : 20))
     interval=$((interval ? interval : 10))
     interval=$((configured_interval ? configured_interval : interval))
 }
 
 # Sets $seconds to the timeout of a start or stop. Agents schedule their own escalation by it.
-read_time_left() { seconds=$((${BATON_SECONDS:-60} > 3 ? ${BATON_SECONDS:-60} - 2 : 1)); }
+read_time_left() {
+    seconds=${BATON_SECONDS:-60}
+    seconds=$((seconds > 3 ? seconds - 2 : 1))
+}
 
 # format_line ACTION SECONDS INTERVAL [PREFIX]: sets $line to the shell code that runs that action.
 format_line() {
     line="eval \"\$(echo $environment | base64 -d)\""
-    [ "$1" != meta-data ] || line="export OCF_ROOT=${agent%/resource.d/*}" # Some agents would check their parameters.
+    if [ "$1" = meta-data ]; then
+        line="export OCF_ROOT=${agent%/resource.d/*}" # Some agents would check their parameters.
+    fi
     line="cd /; umask 022; $line; export OCF_RESKEY_CRM_meta_name=$1"
     line="$line OCF_RESKEY_CRM_meta_timeout=${2}000 OCF_RESKEY_CRM_meta_interval=$(($3 * 1000)); exec ${4:-} $agent $1"
 }
@@ -48,7 +57,9 @@ format_line() {
 # batond's own unit hides devices and mounts, so a local node runs the action in a transient unit.
 run_action() {
     limit="timeout -s KILL $2" action_unit=${unit%.service}:$1-$$.service code=1
-    [ "$1" != stop ] || limit="timeout -s KILL $(($2 + 2))" action_unit=$stop_unit
+    if [ "$1" = stop ]; then
+        limit="timeout -s KILL $(($2 + 2))" action_unit=$stop_unit
+    fi
     format_line "$1" "$2" "$3" "$limit ${4:-}"
     line="($line) </dev/null >$state/output 2>&1 & echo \$! >$state/pid; wait \$!; echo \$? >$state/code"
     : >"$state/code"
@@ -66,21 +77,31 @@ run_action() {
 read_reason() {
     reason='' last=''
     while read -r text || [ -n "$text" ]; do
-        case $text in ocf-exit-reason:*) reason=${reason:-${text#*:}} ;; ?*) last=${text#*[0-9][0-9]:[0-9][0-9]:[0-9][0-9] } ;; esac
+        case $text in
+        ocf-exit-reason:*) reason=${reason:-${text#*:}} ;;
+        ?*) last=${text#*[0-9][0-9]:[0-9][0-9]:[0-9][0-9] } ;;
+        esac
     done <"$state/output"
     reason=${reason:-$last}
-    [ "$code" != 137 ] || reason="the action timed out${reason:+; $reason}"
+    if [ "$code" = 137 ]; then
+        reason="the action timed out${reason:+; $reason}"
+    fi
 }
 
 # Reads the agent's meta-data and checks the parameters, unless that has succeeded before.
 read_meta_data() {
     read_state
     # shellcheck disable=SC3013  # dash, bash and BusyBox have -nt
-    [ -n "$problem" ] || [ ! -s "$state/meta" ] || [ "$agent" -nt "$state/meta" ] || return 0
+    if [ -z "$problem" ] && [ -s "$state/meta" ] && ! [ "$agent" -nt "$state/meta" ]; then
+        return 0
+    fi
     run_action meta-data 20 0
     read_reason
-    meta=$(exec 2>&1; eval "$(echo "$environment" | base64 -d)"; AGENT=$agent REASON=$reason awk "$parser" "$state/output") ||
-        meta="0 0 0 0 0
+    meta=$(
+        exec 2>&1
+        eval "$(echo "$environment" | base64 -d)"
+        AGENT=$agent REASON=$reason awk "$parser" "$state/output"
+    ) || meta="0 0 0 0 0
 its parameters can't be read: $meta"
     printf '%s\n' "$meta" >"$state/meta.new"
     mv -f "$state/meta.new" "$state/meta"
@@ -92,28 +113,39 @@ find_daemons() {
     watched=''
     unit_has_processes "$unit" || return 0
     while read -r pid && [ ${#watched} -lt 64 ]; do
-        read -r stat <"/proc/$pid/stat" && case ${stat##*) } in ?' 1 '*) watched="$watched $pid" ;; esac
+        read -r stat <"/proc/$pid/stat" || continue
+        case ${stat##*) } in ?' 1 '*) watched="$watched $pid" ;; esac # The state is followed by the parent's PID.
     done <"$cgroup/cgroup.procs"
 } 2>/dev/null
 
 save_result() {
     read_clock
     find_daemons
-    printf '%s\n' "$code ${began:-$now} $now$watched" "$reason" >"$state/result.new" && mv -f "$state/result.new" "$state/result"
+    printf '%s\n' "$code ${began:-$now} $now$watched" "$reason" >"$state/result.new" || return
+    mv -f "$state/result.new" "$state/result"
 }
 
-set_mark() { mark=$1 && echo "$mark" >"$state/mark"; }
+set_mark() {
+    mark=$1
+    echo "$mark" >"$state/mark"
+}
 
 # run_monitor [probe [PREFIX]]: runs the monitor action. An interval of 0 marks it as an OCF probe: the resource need
 # not run on this node, and its files may be absent.
 run_monitor() {
-    if [ "$mark:${1:-}" = started: ]; then every=$interval; else every=0; fi
+    every=0
+    if [ "$mark" = started ] && [ "${1:-}" != probe ]; then
+        every=$interval
+    fi
     read_clock
     began=$now
     run_action monitor "$monitor_timeout" "$every" "${2:-}"
     read_reason
     case $code:$mark in
-    0:* | 8:* | 19[01]:*) code=0 && set_mark started ;;
+    0:* | 8:* | 190:* | 191:*)
+        code=0
+        set_mark started
+        ;;
     7:idle) set_mark '' ;;
     esac
 }
@@ -138,8 +170,6 @@ lock_agent() {
     read_meta_data
 }
 
-is_starting() { [ -h "/run/systemd/units/invocation:$unit" ] && $systemd && [ "$(systemctl is-active -- "$unit")" = activating ]; }
-
 # Sets $code, $reason, $began, $watched, and $left_seconds until the next monitor is due. Fails if there is no result.
 read_result() {
     {
@@ -155,7 +185,9 @@ read_result() {
         left_seconds=$MONITOR_STOPPED_EVERY
     fi
     left_seconds=$((ended + left_seconds - now))
-    for pid in $watched; do [ -e "/proc/$pid" ] || left_seconds=0; done
+    for pid in $watched; do
+        [ -e "/proc/$pid" ] || left_seconds=0
+    done
 }
 
 # Prints the status line for the result.
@@ -163,7 +195,9 @@ print_result() {
     flags=" start_timeout=$start_timeout stop_timeout=$stop_timeout age=$((now - began))"
     detail="monitor exits with $code${reason:+: $reason}"
     if [ "$left_seconds" -gt 0 ]; then
-        for pid in ${watched:-1}; do flags="$flags watch=$pid"; done
+        for pid in ${watched:-1}; do
+            flags="$flags watch=$pid"
+        done
         flags="$flags expires=$left_seconds"
     fi
     if [ "$code" = 0 ]; then

@@ -6,18 +6,31 @@ start_in_unit() {
     : >"$state/start-code"
     set -- "$unit" --property=RemainAfterExit=yes --description="$agent, started by Baton"
     # A unit whose processes were killed stays loaded.
-    reason=$(run_in_unit "$@" 2>&1 9>&-) ||
-        case $reason in *already*) systemctl reset-failed -- "$unit" && reason=$(run_in_unit "$@" 2>&1 9>&-) ;; esac
-    read -r code <"$state/start-code" || { code=1 && return; }
+    if ! reason=$(run_in_unit "$@" 2>&1 9>&-); then
+        case $reason in
+        *already*) systemctl reset-failed -- "$unit" && reason=$(run_in_unit "$@" 2>&1 9>&-) ;;
+        esac
+    fi
+    if ! read -r code <"$state/start-code"; then
+        code=1
+        return
+    fi
     [ "$code" = 0 ] || reason=$(print_journal "$unit" | sed 's/.*ocf-exit-reason:\([^|]*[^| ]\).*/\1/')
 }
 
 lock_agent start
-[ -z "$problem" ] || { printf '%s\n' "$problem" >&2 && exit 1; }
+if [ -n "$problem" ]; then
+    printf '%s\n' "$problem" >&2
+    exit 1
+fi
 previous_mark=$mark code=7
 if $systemd && [ -h "/run/systemd/units/invocation:$unit" ]; then
-    while is_starting; do sleep 0.2; done
-    ! unit_has_processes "$unit" || run_monitor
+    while is_starting; do
+        sleep 0.2
+    done
+    if unit_has_processes "$unit"; then
+        run_monitor
+    fi
     [ "$code" = 0 ] || systemctl stop -- "$unit"
 fi
 if [ "$code" != 0 ]; then
@@ -28,7 +41,10 @@ if [ "$code" != 0 ]; then
         start_in_unit
     else
         find_tag "$agent"
-        (set_tag; run_directly) 2>"$state/output" 9>&-
+        (
+            set_tag
+            run_directly
+        ) 2>"$state/output" 9>&-
         code=$?
         read_reason
     fi

@@ -2,8 +2,12 @@
 # shellcheck disable=SC2154  # follows common.sh and commands/tag.sh
 # Runs the agent's stop action, terminates any remaining processes, and runs the monitor action. If the resource was
 # never started or seen on this node, the stop is allowed to fail for lack of its files or programs.
-! unit_has_processes "$stop_unit" || systemctl stop -- "$stop_unit"
-if [ ! -s "$state/result" ] && is_starting; then systemctl stop -- "$unit"; fi
+if unit_has_processes "$stop_unit"; then
+    systemctl stop -- "$stop_unit"
+fi
+if [ ! -s "$state/result" ] && is_starting; then
+    systemctl stop -- "$unit"
+fi
 lock_agent stop
 read_time_left
 run_action stop "$seconds" 0
@@ -15,16 +19,21 @@ if [ "$stop_code" != 0 ] && [ "$mark" = started ]; then
 fi
 if ! $systemd; then
     find_tag "$agent"
-    ! signal_tagged TERM || while signal_tagged CONT; do sleep 0.05; done
+    terminate_tagged
 elif [ -h "/run/systemd/units/invocation:$unit" ]; then
     systemctl stop -- "$unit" 9>&-
 fi
 run_monitor probe
-case $mark:$stop_code:$code in
-*:7) set_mark '' ;;
-started:*) ;;
-*:[0256]:* | *:5) set_mark idle ;;
-esac
+if [ "$code" = 7 ]; then
+    set_mark ''
+elif [ "$mark" != started ]; then
+    case $stop_code:$code in
+    0:* | 2:* | 5:* | 6:* | *:5) set_mark idle ;;
+    esac
+fi
 save_result
-[ "$stop_code" = 0 ] || [ "$code" = 7 ] || [ "$mark" = idle ] || { printf '%s\n' "$failure" >&2 && exit 1; }
+if [ "$stop_code" != 0 ] && [ "$code" != 7 ] && [ "$mark" != idle ]; then
+    printf '%s\n' "$failure" >&2
+    exit 1
+fi
 read_result && print_result

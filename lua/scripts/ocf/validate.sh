@@ -2,10 +2,18 @@
 # shellcheck disable=SC2154  # follows common.sh
 # For preflight. Exits with 3 if the parameters don't match the agent's meta-data. Exits with 4, and prints the reason
 # and the output, if validate-all fails. OCF_CHECK_LEVEL=10 includes the host's checks (OCF 1.1, "Check Levels").
-command -v flock >/dev/null || { echo 'flock (util-linux) is not installed' >&2 && exit 1; }
+if ! command -v flock >/dev/null; then
+    echo 'flock (util-linux) is not installed' >&2
+    exit 1
+fi
 lock_agent validate-all
-[ -z "$problem" ] || { printf '%s\n' "$problem" && exit 3; }
-[ "$validate_timeout" != 0 ] || exit 0
+if [ -n "$problem" ]; then
+    printf '%s\n' "$problem"
+    exit 3
+fi
+if [ "$validate_timeout" = 0 ]; then
+    exit 0
+fi
 run_action validate-all $((validate_timeout > 60 ? validate_timeout : 60)) 0 'nice env OCF_CHECK_LEVEL=10'
 case $code in 0 | 3) exit 0 ;; esac
 read_reason

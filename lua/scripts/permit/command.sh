@@ -19,15 +19,22 @@ fail() {
 
 is_owner=false
 case $#:$1:$2:$3 in
-1:--help:* | 1:-h:*) print_usage && exit 0 ;;
+1:--help:* | 1:-h:*)
+    print_usage
+    exit 0
+    ;;
 2:rescue:* | 2:remove:*) group=$2 ;;
 3:remove:--owner:*) group=$3 is_owner=true ;;
 3:remove:*:--owner) group=$2 is_owner=true ;;
-*) print_usage >&2 && exit 2 ;;
+*)
+    print_usage >&2
+    exit 2
+    ;;
 esac
 case $group in '' | [!A-Za-z0-9]* | *[!A-Za-z0-9._-]*) fail "$group is not the name of a group" ;; esac
 [ "$(id -u)" = 0 ] || fail 'run this command as root'
-cd / && umask 022 || exit
+cd / || exit
+umask 022
 
 unit=baton-$(echo "$group" | sed 's/_/_5f/g; s/-/_2d/g; s/[.]/_2e/g')-shutdown # as in shutdown.lua
 stored=/run/$unit

@@ -17,7 +17,9 @@ renew_stamp() {
 
 # grant_permit GROUP
 grant_permit() {
-    [ -d $PERMITS ] || (umask 022 && mkdir -p $PERMITS) || return
+    if [ ! -d $PERMITS ]; then
+        (umask 022 && mkdir -p $PERMITS) || return
+    fi
     renew_stamp "$1"
     true >"$PERMITS/$1"
 }
@@ -25,14 +27,17 @@ grant_permit() {
 # revoke_permit GROUP
 revoke_permit() {
     renew_stamp "$1"
-    [ ! -e "$PERMITS/$1" ] || rm -f "$PERMITS/$1"
+    if [ -e "$PERMITS/$1" ]; then
+        rm -f "$PERMITS/$1"
+    fi
 }
 
 # read_drop_in FILE: sets $guard to the group whose permit the drop-in requires. Fails if there is none.
 read_drop_in() {
     [ -s "$1" ] || return
     while read -r guard; do
-        case $guard in "ConditionPathExists=$PERMITS/"?*)
+        case $guard in
+        "ConditionPathExists=$PERMITS/"?*)
             guard=${guard##*/}
             return 0
             ;;
@@ -52,12 +57,21 @@ find_guard() {
 }
 
 # grant_permit_of UNIT and revoke_permit_of UNIT do nothing for a unit that is not guarded.
-grant_permit_of() { ! find_guard "$1" || grant_permit "$guard"; }
-revoke_permit_of() { ! find_guard "$1" || revoke_permit "$guard"; }
+grant_permit_of() {
+    find_guard "$1" || return 0
+    grant_permit "$guard"
+}
+
+revoke_permit_of() {
+    find_guard "$1" || return 0
+    revoke_permit "$guard"
+}
 
 # True if this is root on a machine with systemd, and not in a network namespace of its own.
 # shellcheck disable=SC3013,SC3067  # dash, bash and BusyBox have -ef and -O
 controls_systemd() {
-    [ -O /run/systemd/system ] && [ /proc/self/ns/net -ef /proc/1/ns/net ] && read -r init </proc/1/comm || return
+    [ -O /run/systemd/system ] || return
+    [ /proc/self/ns/net -ef /proc/1/ns/net ] || return
+    read -r init </proc/1/comm || return
     [ "$init" = systemd ] || [ "$init" = init ]
 }

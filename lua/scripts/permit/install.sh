@@ -29,7 +29,9 @@ runs_with_permit() { [ -e "$PERMITS/$group" ] && systemctl --quiet is-active -- 
 release_former_members() {
     for drop_in in $(list_drop_ins); do
         get_guarded_unit "$drop_in"
-        ! is_in "$guarded" "$members" || continue
+        if is_in "$guarded" "$members"; then
+            continue
+        fi
         if ! runs_with_permit "$guarded" && ! is_in "$guarded" "$(list_members $required)"; then
             disable_unit "$guarded" "$known" || exit 1
         fi
@@ -57,7 +59,9 @@ if [ -w /usr/local/sbin ]; then
 fi
 
 known=''
-[ ! -e members ] || read -r known <members
+if [ -e members ]; then
+    read -r known <members
+fi
 members=$(list_members $units) || exit 1
 for member in $members; do
     install_drop_in "$member"
@@ -72,7 +76,9 @@ if [ -e reload ]; then
 fi
 remove_old_bar
 printf '%s\n' "$members" >members
-! $failed || exit 1
+if $failed; then
+    exit 1
+fi
 
 # A container's restart policy bypasses the unit that has created it.
 if [ "$root" = /etc ] && ! command -v docker >/dev/null && ! command -v podman >/dev/null; then

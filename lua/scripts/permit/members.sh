@@ -24,7 +24,9 @@ list_namesakes() {
     stem=${1%.*}
     for suffix in socket timer path automount; do
         for directory in $UNIT_PATH; do
-            [ -e "$directory/$stem.$suffix" ] || [ -e "$directory/${stem%%@*}@.$suffix" ] || continue
+            if [ ! -e "$directory/$stem.$suffix" ] && [ ! -e "$directory/${stem%%@*}@.$suffix" ]; then
+                continue
+            fi
             case $(systemctl show --value -p Triggers -- "$stem.$suffix") in
             '' | "$1") printf '%s\n' "$stem.$suffix" ;;
             esac
@@ -47,8 +49,11 @@ list_members() (
     for name; do
         read_service "$name" add_disk_check
         # The name may be an alias, and find_guard looks for it.
-        add_member "${name%".${main_unit##*.}"}.${main_unit##*.}"
-        for member in $seen $(list_declared_members "$seen") $(for one in $seen; do list_namesakes "$one"; done); do
+        unit_type=${main_unit##*.}
+        add_member "${name%".$unit_type"}.$unit_type"
+        declared=$(list_declared_members "$seen")
+        namesakes=$(for one in $seen; do list_namesakes "$one"; done)
+        for member in $seen $declared $namesakes; do
             add_member "$member"
         done
     done

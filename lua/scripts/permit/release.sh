@@ -37,7 +37,8 @@ disable_unit() {
     case $(systemctl is-enabled -- "$1" 2>/dev/null) in
     enabled-runtime | generated)
         for link in $(list_generated_links "$1" "$2"); do
-            (umask 022 && mkdir -p "${link%/*}") && ln -sfn /dev/null "$link" || return
+            (umask 022 && mkdir -p "${link%/*}") || return
+            ln -sfn /dev/null "$link" || return
         done
         ;;
     esac

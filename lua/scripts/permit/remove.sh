@@ -35,11 +35,13 @@ remove_group() {
 enable_units() {
     for name in $units; do
         for link in $(list_generated_links "$name" ''); do
-            [ "$(readlink "$link")" != /dev/null ] || rm -f "$link" || return
+            if [ "$(readlink "$link")" = /dev/null ]; then
+                rm -f "$link" || return
+            fi
         done
-        case $(systemctl is-enabled -- "$name" 2>/dev/null) in
-        disabled) [ ! -w /etc/systemd/system ] || systemctl --quiet --no-reload enable -- "$name" || return ;;
-        esac
+        if [ "$(systemctl is-enabled -- "$name" 2>/dev/null)" = disabled ] && [ -w /etc/systemd/system ]; then
+            systemctl --quiet --no-reload enable -- "$name" || return
+        fi
     done
 }
 

@@ -6,8 +6,12 @@ queue=$(postconf -c "$1" -h queue_directory 2>/dev/null) || exit 9
 read -r pid <"$queue/pid/master.pid" || exit 9
 [ -r /proc/1/stat ] || exit 9
 read -r _ _ state _ <"/proc/$pid/stat" || exit 3
-[ "$state" != Z ] || exit 3
-[ "$state" != T ] || exit 4
+if [ "$state" = Z ]; then
+    exit 3
+fi
+if [ "$state" = T ]; then
+    exit 4
+fi
 {
     pgrep -P "$pid" -x qmgr
     stat -c %y "$1" "$1"/*

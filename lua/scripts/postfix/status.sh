@@ -1,7 +1,10 @@
 # shellcheck shell=sh
 # Returns 0 if the Postfix instance with the configuration directory $1 runs, 3 if it is stopped, and 9 if unknown.
 check_master() {
-    { read -r queue; read -r daemons; } <<END
+    {
+        read -r queue
+        read -r daemons
+    } <<END
 $(postconf -c "$1" -h queue_directory daemon_directory 2>/dev/null)
 END
     [ -x "$daemons/master" ] || return 9

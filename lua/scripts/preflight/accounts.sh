@@ -4,21 +4,36 @@
 # $1. These are the accounts in the unit files, and those of the processes that own files in the directories $2, $3 …
 units=$1 owners=''
 shift
+
 print_use() { # user|group NAME-OR-ID
-    case $1 in user) getent passwd "$2" ;; *) getent group "$2" ;; esac |
-        awk -F: -v kind="$1" '{ print kind, $1, $3; print "uses", kind, $1 }'
+    case $1 in
+    user) database='passwd' ;;
+    *) database='group' ;;
+    esac
+    getent $database "$2" | awk -F: -v kind="$1" '{ print kind, $1, $3; print "uses", kind, $1 }'
 }
+
+# Prints "user=UID group=GID" for the processes in the cgroup $1.
+list_process_accounts() {
+    grep -lsF ":$1" $(set +f && echo /proc/[0-9]*/cgroup) | sed 's/cgroup$//' |
+        xargs -r stat -c 'user=%u group=%g' 2>/dev/null | sort -u
+}
+
 awk -F: '$3 < 1000 || FNR < 200 { print FILENAME ~ /group/ ? "group" : "user", $1, $3 }' /etc/passwd /etc/group
 for unit in $units; do
     read_service "$unit" || exit
-    for account in $(systemctl show -p User,Group -- $seen | sed -n 's/^U\(.*=.\)/u\1/p; s/^G\(.*=.\)/g\1/p' | sort -u); do
+    accounts=$(systemctl show -p User,Group -- $seen | sed -n 's/^User=\(.\)/user=\1/p; s/^Group=\(.\)/group=\1/p' | sort -u)
+    for account in $accounts; do
         print_use "${account%=*}" "${account#*=}"
     done
     for path in $(systemctl show --value -p ControlGroup -- $seen); do
-        : "${owners:=$(timeout -s KILL 5 find -H "$@" -maxdepth 3 -printf 'user=%U\ngroup=%G\n' 2>/dev/null | sort -u | xargs)}"
-        for account in $(grep -lsF ":$path" $(set +f && echo /proc/[0-9]*/cgroup) | sed 's/cgroup$//' |
-            xargs -r stat -c 'user=%u group=%g' 2>/dev/null | sort -u); do
-            ! is_in "$account" "$owners" || print_use "${account%=*}" "${account#*=}"
+        if [ -z "$owners" ]; then
+            owners=$(timeout -s KILL 5 find -H "$@" -maxdepth 3 -printf 'user=%U\ngroup=%G\n' 2>/dev/null | sort -u | xargs)
+        fi
+        for account in $(list_process_accounts "$path"); do
+            if is_in "$account" "$owners"; then
+                print_use "${account%=*}" "${account#*=}"
+            fi
         done
     done
 done

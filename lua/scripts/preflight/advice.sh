@@ -3,14 +3,29 @@
 # $1 is "clock", or the name of a missing package.
 if [ "$1" != clock ]; then
     for manager in apt dnf yum zypper; do
-        ! command -v $manager >/dev/null || { echo "$manager install $1" && exit; }
+        if command -v $manager >/dev/null; then
+            echo "$manager install $1"
+            exit
+        fi
     done
-    ! command -v apk >/dev/null || { echo "apk add $1" && exit; }
-    ! command -v pacman >/dev/null || { echo "pacman -S $1" && exit; }
+    if command -v apk >/dev/null; then
+        echo "apk add $1"
+        exit
+    fi
+    if command -v pacman >/dev/null; then
+        echo "pacman -S $1"
+        exit
+    fi
     exit 1
 fi
-! command -v chronyc >/dev/null || { echo "chronyc makestep" && exit; }
+if command -v chronyc >/dev/null; then
+    echo "chronyc makestep"
+    exit
+fi
 for unit in ntpsec ntpd ntp systemd-timesyncd; do
-    ! systemctl cat $unit.service >/dev/null 2>&1 || { echo "systemctl enable $unit && systemctl restart $unit" && exit; }
+    if systemctl cat $unit.service >/dev/null 2>&1; then
+        echo "systemctl enable $unit && systemctl restart $unit"
+        exit
+    fi
 done
 exit 1

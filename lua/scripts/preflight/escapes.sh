@@ -3,7 +3,10 @@
 # Finds processes that may keep running while the unit $1 counts as stopped. $2 is not empty if the resource has a port,
 # which would reveal them. $3 lists the units of the group, and $4 those of its requirements. Prints the first finding
 # and the advice, one line each, or nothing.
-report_finding() { printf '%s\n' "$@" && exit 0; }
+report_finding() {
+    printf '%s\n' "$@"
+    exit 0
+}
 
 inspect_unit() {
     case $has_port:$(systemctl show -p LazyUnmount,RefuseManualStop,PAMName,ExecStart -- "$id") in
@@ -17,14 +20,18 @@ inspect_unit() {
         report_finding "$id starts processes outside its cgroup" "give the resource a port, so Baton can see them"
         ;;
     esac
-    get_wanted && started="$started $wanted"
+    get_wanted
+    started="$started $wanted"
     case $id:$type in *.target:* | *:oneshot) wrapped="$wrapped $wanted" ;; esac
 }
 
 # True if $1 is a daemon that only the members of the resource start. A static unit is a helper, such as rpc-statd,
 # unless a wrapper starts it.
 is_own_daemon() {
-    case $1 in *.service) ;; *) return 1 ;; esac
+    case $1 in
+    *.service) ;;
+    *) return 1 ;;
+    esac
     read_properties "$1" LoadState,Type,UnitFileState,TriggeredBy,WantedBy,RequiredBy
     if ! has_property LoadState loaded || has_property Type oneshot; then
         return 1
@@ -41,12 +48,17 @@ case $main_unit in
     "name the unit $main_unit in the configuration" ;;
 esac
 for unit in ${4:-}; do
-    is_in "$main_unit" "$(systemctl list-dependencies --all --plain --full -- "$unit" | tr '\n' ' ')" &&
+    if is_in "$main_unit" "$(systemctl list-dependencies --all --plain --full -- "$unit" | tr '\n' ' ')"; then
         report_finding "the requirement $unit starts $1, also on a standby" "remove that dependency"
+    fi
 done
 known="$seen ${3:-} ${4:-}"
 for unit in $started; do
-    is_in "$unit" "$known" || is_in "${unit%.service}" "$known" || ! is_own_daemon "$unit" ||
+    if is_in "$unit" "$known" || is_in "${unit%.service}" "$known"; then
+        continue
+    fi
+    if is_own_daemon "$unit"; then
         report_finding "$1 starts $unit, and does not stop it" \
             "make $unit a resource of this group and of no other, or enable it if it may run on all servers"
+    fi
 done

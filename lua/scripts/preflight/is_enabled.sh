@@ -15,7 +15,9 @@ is_guarded() {
 # systemd starts the dependencies of a unit that it skips.
 check_mounts() {
     for mount in $(systemctl list-dependencies --all --plain --full -- $enabled | grep -o '[^ ]*[.]mount$' | sort -u); do
-        ! is_in "$mount" "$2" || continue
+        if is_in "$mount" "$2"; then
+            continue
+        fi
         if systemctl show --value -p What,Where -- "$mount" | sed 's,^/dev/drbd.*,/dev/drbd,' | grep -qxF -e "$1"; then
             report_autostart "enabled:$enabled, which pulls in $mount" "systemctl disable$enabled"
         fi
@@ -25,7 +27,9 @@ check_mounts() {
 if ! command -v systemctl >/dev/null; then
     set +f
     for link in /etc/rc[2-5].d/S[0-9][0-9]"${1%.service}"; do
-        [ ! -e "$link" ] || report_autostart "enabled: $1" "update-rc.d ${1%.service} disable"
+        if [ -e "$link" ]; then
+            report_autostart "enabled: $1" "update-rc.d ${1%.service} disable"
+        fi
     done
     exit 0
 fi
@@ -39,9 +43,14 @@ for runtime in docker podman; do
     command -v $runtime >/dev/null || continue
     [ -z "$2" ] || check_restart_policy "$(find_publisher "$2")"
     for member in $seen; do
-        folder=$(systemctl show --value -p WorkingDirectory -- "$member") && folder=${folder#[-!]}
+        folder=$(systemctl show --value -p WorkingDirectory -- "$member")
+        folder=${folder#[-!]}
         line=$(systemctl show --value -p ExecStart -- "$member")
-        case $line in *compose*) check_project "${folder:-/}" ;; *$runtime*) ;; *) continue ;; esac
+        case $line in
+        *compose*) check_project "${folder:-/}" ;;
+        *$runtime*) ;;
+        *) continue ;;
+        esac
         case $line in *--restart[=\ ][auo]*) report_restart_policy "the container of $member" ;; esac
         for word in $line; do
             word=${word#--*=}
@@ -51,6 +60,10 @@ for runtime in docker podman; do
             /*) [ ! -d "$word" ] || check_project "$word" ;;
             esac
         done
-        for name in $(list_containers '{{.Names}}'); do ! is_in "$name" "$line" || check_restart_policy "$name"; done
+        for name in $(list_containers '{{.Names}}'); do
+            if is_in "$name" "$line"; then
+                check_restart_policy "$name"
+            fi
+        done
     done
 done

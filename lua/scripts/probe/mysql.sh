@@ -4,4 +4,7 @@
 client=$(command -v mariadb || command -v mysql) || exit 0
 # With local-infile, the server could ask the client for any file.
 timeout -s KILL "$1" "$client" --host=localhost --local-infile=0 --connect-timeout=3600 --execute='DO 1' >/dev/null 2>&1
-[ $? != 137 ] || { echo "no answer to a query within $1 s" >&2 && exit 1; }
+if [ $? = 137 ]; then
+    echo "no answer to a query within $1 s" >&2
+    exit 1
+fi

@@ -2,7 +2,10 @@
 # shellcheck disable=SC2154,SC2086,SC2016,SC2317  # follows linux/share_users.sh; $as is a list
 # For remote.shell_with_timeout. Checks that a new file can be written in $1, by the login or else by the service's
 # user. Exits with 28 if the share is full. With "yes" in $2, exits with 2 if $1 is not mounted.
-[ "$2" = no ] || mountpoint -q -- "$1" >/dev/null 2>&1 || { echo "$1 is not mounted" >&2; exit 2; }
+if [ "$2" != no ] && ! mountpoint -q -- "$1" >/dev/null 2>&1; then
+    echo "$1 is not mounted" >&2
+    exit 2
+fi
 read -r name </proc/sys/kernel/random/uuid
 
 # Fails only if another user may succeed. NFS reports an error when the file is closed, which a shell would ignore.
@@ -10,20 +13,28 @@ read -r name </proc/sys/kernel/random/uuid
 write_file() {
     file=$place/.baton-$name
     if [ -z "$as" ]; then
-        error=$(exec 2>&1; set -C; exec dd if=/dev/zero bs=1 count=1 status=none >"$file")
+        error=$(
+            exec 2>&1
+            set -C
+            exec dd if=/dev/zero bs=1 count=1 status=none >"$file"
+        )
     else
         error=$(run_in "$place" 'exec dd if=/dev/zero of="$1" bs=1 count=1 conv=excl status=none' ".baton-$name" 2>&1)
     fi
     case $error in *'Permission denied' | *"can't cd"*) return 1 ;; esac
     removal=$($as rm -f -- "$file" 2>&1)
     case $removal in
-    '' | *'s a directory') ;; # The directory's owner has replaced the file.
+    '' | *[Ii]'s a directory') ;; # The directory's owner has replaced the file.
     *) error=${error:-a file can not be removed} ;;
     esac
 }
 
-error=$(exec 2>/dev/null; try_on_share "$1" write_file; printf %s "$error")
+error=$(
+    exec 2>/dev/null
+    try_on_share "$1" write_file
+    printf %s "$error"
+)
 [ -n "$error" ] || exit 0
 printf '%s\n' "$1: ${error##*: }" >&2
-case $error in *'No space left'* | *uota\ exceeded*) exit 28 ;; esac
+case $error in *'No space left'* | *[Qq]'uota exceeded'*) exit 28 ;; esac
 exit 1

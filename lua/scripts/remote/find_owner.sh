@@ -10,7 +10,9 @@ find_owner() {
     while [ -n "$rest" ]; do
         entry=$walked/${rest%%/*}
         rest=${rest#*/}
-        [ "$entry" != "$walked/" ] || continue
+        if [ "$entry" = "$walked/" ]; then
+            continue
+        fi
         facts=$(stat -c '%u %g %A' -- "$entry" 2>/dev/null) || break
         # shellcheck disable=SC2086
         set -- $facts
@@ -27,6 +29,7 @@ find_owner() {
             case $rest in /*) walked= ;; esac
             continue
             ;;
+        # A directory that everybody, or a group other than root's, can write to: with the sticky bit, and without.
         *:d???????w[tT] | [1-9]*:d????w???[tT]) sticky=$2 ;;
         *:d???????w? | [1-9]*:d????w????) select_ids "$entry" 65534 "$2" ;;
         esac

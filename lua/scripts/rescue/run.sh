@@ -71,8 +71,12 @@ start_resource() {
     "start_$1" >/dev/null </dev/null || fail "the start of $2 has failed. $advice"
     waited=0
     until is_running "$1"; do
-        case $last in stopped* | failed*) limit=$4 ;; *) limit=$3 ;; esac
-        [ $((waited += 1)) -le "$limit" ] || fail "$2 does not run: ${last#*: }. $advice"
+        case $last in
+        stopped* | failed*) limit=$4 ;;
+        *) limit=$3 ;;
+        esac
+        waited=$((waited + 1))
+        [ $waited -le "$limit" ] || fail "$2 does not run: ${last#*: }. $advice"
         sleep 1
     done
 }

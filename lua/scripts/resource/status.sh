@@ -42,7 +42,10 @@ shift
 item=0
 while [ $# -gt 0 ]; do
     item=$((item + 1))
-    output=$(exec </dev/null 2>&1; run_command "$@") # Without exec, a background job would inherit saved streams.
+    output=$(
+        exec </dev/null 2>&1 # Without exec, a background job would inherit saved streams.
+        run_command "$@"
+    )
     code=$?
     shift $(($1 + 1))
     print_numbered "$item" "$output"

@@ -6,13 +6,20 @@ cd /
 find_owner "${1%/*}"
 shared=$controlled
 find_owner "$2"
-[ -z "$shared" ] || [ -n "$as_owner" ] || refuse_directory "$shared"
+if [ -n "$shared" ] && [ -z "$as_owner" ]; then
+    refuse_directory "$shared"
+fi
 as_creator=${shared:+$as_owner}
-[ ! -h "$1" ] || { echo "$1 is a link" >&2; exit 1; }
-$as_owner mkdir -- "$1" 2>/dev/null || $as_creator test -d "$1" || $as_creator mkdir -- "$1" || exit 1
+if [ -h "$1" ]; then
+    echo "$1 is a link" >&2
+    exit 1
+fi
+if ! $as_owner mkdir -- "$1" 2>/dev/null && ! $as_creator test -d "$1"; then
+    $as_creator mkdir -- "$1" || exit 1
+fi
 $as_creator chown --reference="$2" -- "$1" 2>/dev/null
 $as_creator chmod --reference="$2" -- "$1" 2>/dev/null
-$as_owner test -w "$1" || {
+if ! $as_owner test -w "$1"; then
     echo "the owner of $2 can't write to the new directory: correct its owner with chown" >&2
     exit 1
-}
+fi

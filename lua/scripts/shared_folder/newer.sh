@@ -3,5 +3,7 @@
 # $3 is a folder of $1 that is left out.
 cd -- "$1" 2>/dev/null || exit 0
 find . \( -path './.baton-*' -o -path "./$3" \) -prune -o -type f -print0 | xargs -0r sh -c 'for path; do
-    [ -f "$0/$path" ] && [ "$path" -nt "$0/$path" ] && ! cmp -s -- "$path" "$0/$path" && printf "%s\n" "${path#./}"
-done; exit 0' "$2" | head -n 200
+    if [ -f "$0/$path" ] && [ "$path" -nt "$0/$path" ] && ! cmp -s -- "$path" "$0/$path"; then
+        printf "%s\n" "${path#./}"
+    fi
+done' "$2" | head -n 200

@@ -3,5 +3,8 @@
 cd -- "$1" || exit 1
 [ -s .baton-others ] || exit 0
 grep -zi "^$2/." .baton-others | xargs -0r sh -c 'for path; do
-    [ ! -e "./$path" ] || { printf "%s\n" "$path" && exit 255; }
+    if [ -e "./$path" ]; then
+        printf "%s\n" "$path"
+        exit 255
+    fi
 done' sh 2>/dev/null || exit 3

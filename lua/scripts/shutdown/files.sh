@@ -15,7 +15,9 @@ cd "/run/$unit" || exit 1
 
 # write_file PATH MODE: replaces the file by stdin. A power cut must not leave an empty file.
 write_file() {
-    [ -d "${1%/*}" ] || mkdir -p "${1%/*}" || exit 1
+    if [ ! -d "${1%/*}" ]; then
+        mkdir -p "${1%/*}" || exit 1
+    fi
     new=$(mktemp "${1%/*}/.baton-XXXXXX") || exit 1
     if ! { cat >"$new" && chmod "$2" "$new" && sync "$new" && mv -f "$new" "$1" && sync "${1%/*}"; }; then
         rm -f "$new"
@@ -28,10 +30,17 @@ copy_file() { cmp -s "$1" "$2" 2>/dev/null || write_file "$2" "$3" <"$1"; }
 
 # watch_file PATH NAME: makes status checks report the loss of the file.
 # shellcheck disable=SC3013  # dash, bash and BusyBox have -ef
-watch_file() { [ "files/$2" -ef "$1" ] || ln -sfn "$1" "files/$2" || exit 1; }
+watch_file() {
+    if ! [ "files/$2" -ef "$1" ]; then
+        ln -sfn "$1" "files/$2" || exit 1
+    fi
+}
 
 # store_in_memory NAME: stores stdin in the current directory, which only root can enter.
-store_in_memory() { cat >"$1.$$" && mv -f "$1.$$" "$1" || exit 1; }
+store_in_memory() {
+    cat >"$1.$$" || exit 1
+    mv -f "$1.$$" "$1" || exit 1
+}
 
 # store_on_disk NAME: also keeps a copy for the next boot. If that fails, it only sets $failed: a full disk must not
 # keep a watcher from being armed.

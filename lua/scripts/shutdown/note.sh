@@ -19,8 +19,11 @@ write_note() { # PATH TEXT
 if [ "$1" = read ]; then
     note=$(read_note "$2" </dev/null) || exit
     boot=${note%% *}
-    signature=$(sign "$name $boot") && [ "$note" = "$boot $signature" ] && echo "$boot"
+    signature=$(sign "$name $boot") || exit
+    [ "$note" = "$boot $signature" ] || exit
+    echo "$boot"
 else
     read -r boot </proc/sys/kernel/random/boot_id
-    signature=$(sign "$name $boot") && write_note "$2" "$boot $signature" </dev/null
+    signature=$(sign "$name $boot") || exit
+    write_note "$2" "$boot $signature" </dev/null
 fi

@@ -34,7 +34,9 @@ unit_file=$root/systemd/system/$unit.service
 boot_link=$root/systemd/system/multi-user.target.wants/$unit.service
 (copy_file service "$unit_file" 644) || failed=true
 if [ ! -e "$boot_link" ]; then
-    mkdir -p "${boot_link%/*}" && ln -sfn "$unit_file" "$boot_link" || failed=true
+    if ! mkdir -p "${boot_link%/*}" || ! ln -sfn "$unit_file" "$boot_link"; then
+        failed=true
+    fi
 fi
 watch_file "$boot_link" service
 if [ ! -h "/run/systemd/units/invocation:$unit.service" ]; then

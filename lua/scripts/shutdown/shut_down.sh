@@ -13,7 +13,8 @@ if [ -e "$watcher/grant" ]; then
     : >"$watcher/stopping"
     case $jobs in *poweroff.target* | *halt.target*) : >"$watcher/poweroff" ;; esac
 fi
-BATON_STOP_LIST=yes sh ./stop >/dev/null && : >stopped || exit 0
+BATON_STOP_LIST=yes sh ./stop >/dev/null || exit 0
+: >stopped || exit 0
 if sh ./stop ports; then
     rm -f "$watcher/grant"
     case $jobs in
@@ -22,7 +23,9 @@ if sh ./stop ports; then
     esac
 fi
 for _ in $(seq 100); do
-    [ ! -e fetched ] || break
+    if [ -e fetched ]; then
+        break
+    fi
     sleep 0.1
 done
 for _ in $(seq 120); do

@@ -29,9 +29,14 @@ is_idle() {
 }
 
 for number in $resources; do
-    ! is_idle "$number" || continue
+    if is_idle "$number"; then
+        continue
+    fi
     eval "name=\$name_$number timeout=\$timeout_$number"
-    stop_within stop "$number" "$timeout" || stop_within kill "$number" 10 || { echo "$name: $last" >&2 && exit 1; }
+    if ! stop_within stop "$number" "$timeout" && ! stop_within kill "$number" 10; then
+        echo "$name: $last" >&2
+        exit 1
+    fi
 done
 if [ -z "${BATON_STANDBY:-}" ]; then
     end_listeners stop || end_listeners kill

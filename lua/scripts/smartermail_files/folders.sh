@@ -7,7 +7,11 @@ for path; do
     [ -d "$path" ] || continue
     case $path in
     /bin/* | /boot/* | /dev/* | /etc/* | /lib/* | /lib32/* | /lib64/* | /proc/* | /run/* | /sbin/* | /sys/* | /tmp/* | \
-        /usr/* | /var/log* | /var/*/log*) [ "$owner" != 0 ] && [ "$(stat -Lc %u -- "$path")" = "$owner" ] || continue ;;
+        /usr/* | /var/log* | /var/*/log*)
+        if [ "$owner" = 0 ] || [ "$(stat -Lc %u -- "$path")" != "$owner" ]; then
+            continue
+        fi
+        ;;
     esac
     printf '%s\n' "$path"
 done

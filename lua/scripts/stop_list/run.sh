@@ -23,7 +23,13 @@ try_stop() {
     code=$?
     is_stopped "$2" || return 1
     last="its $1 command has failed"
-    case "$code: $proofs " in 0:* | *" $2 "*) ;; *) return 1 ;; esac
+    if [ $code = 0 ]; then
+        return 0
+    fi
+    case " $proofs " in
+    *" $2 "*) return 0 ;;
+    *) return 1 ;;
+    esac
 }
 
 # repeat_stop VERB NUMBER: repeats the resource's stop or kill command until the resource is stopped.
@@ -38,7 +44,9 @@ repeat_stop() {
 
 # end_listeners stop|kill: ends the service if it runs outside its resources.
 end_listeners() {
-    for port in $ports; do "$port" "$1" || return; done
+    for port in $ports; do
+        "$port" "$1" || return
+    done
 }
 
 # Fails if a process that may be the service still listens on a port of the resources, or did so.
@@ -46,8 +54,14 @@ check_ports() {
     for port in $ports; do
         case $("$port" identify) in
         stopped* | 'running other:'*) ;;
-        running* | stopping*) echo 'a process outside the resources has or had their port, and still runs' >&2 && exit 1 ;;
-        *) echo "the listeners on a port can't be listed" >&2 && exit 1 ;;
+        running* | stopping*)
+            echo 'a process outside the resources has or had their port, and still runs' >&2
+            exit 1
+            ;;
+        *)
+            echo "the listeners on a port can't be listed" >&2
+            exit 1
+            ;;
         esac
     done
 }
@@ -58,7 +72,9 @@ case $1 in
 stop)
     for number in $resources; do
         "stop_$number" || exit
-        until is_stopped "$number"; do sleep 0.05; done
+        until is_stopped "$number"; do
+            sleep 0.05
+        done
     done
     end_listeners stop
     check_ports
@@ -70,11 +86,15 @@ kill)
         repeat_stop kill "$number" &
         pids="$pids $!"
     done
-    for pid in $pids; do wait "$pid" || exit; done
+    for pid in $pids; do
+        wait "$pid" || exit
+    done
     end_listeners kill
     check_ports
     # A disk is never unmounted under a running process.
-    for number in $disks; do repeat_stop stop "$number"; done
+    for number in $disks; do
+        repeat_stop stop "$number"
+    done
     ;;
 sync) sync_share ;;
 ports) check_ports ;;

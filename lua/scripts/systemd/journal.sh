@@ -2,8 +2,13 @@
 # summarize_log: prints the gist of the log on stdin in one line of at most 200 characters. That is its last three lines,
 # preceded by the first error and the line after it: many programs end with a summary or with their clean-up.
 summarize_log() {
-    awk 'NF { sub(/[.]$/, ""); $1 = $1; line[++count] = $0 }
-        NF && !first && !/error log/ && tolower($0) ~ /(^|[^a-z_\/-])(error|fatal|emerg|panic)([^a-z_.]|$)/ { first = count }
+    awk 'NF {
+            sub(/[.]$/, "")
+            $1 = $1 # squeezes white space
+            line[++count] = $0
+            has_keyword = tolower($0) ~ /(^|[^a-z_\/-])(error|fatal|emerg|panic)([^a-z_.]|$)/
+            if (!first && has_keyword && !/error log/) first = count
+        }
         END {
             for (i = 1; i <= count; i++) {
                 is_error = first && i >= first && i <= first + 1

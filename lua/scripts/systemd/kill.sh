@@ -2,7 +2,9 @@
 # shellcheck disable=SC2154,SC2034,SC2317  # follows members.sh, stop_job.sh and permit/common.sh
 # Kills all processes of the unit $1 and of its members. The stop job comes first, so that Restart= does not apply.
 kill_unit() {
-    [ "$unit_state" != stopped ] || return 0
+    if [ "$unit_state" = stopped ]; then
+        return 0
+    fi
     stop_units --no-block -- "$id"
     systemctl kill --signal=KILL -- "$id" 2>/dev/null
     kill_cgroup

@@ -119,7 +119,9 @@ read_service() {
     present='' needed='' unread=''
     if is_target "$id" || [ "$sub" = exited ]; then
         get_wanted
-        for word in $wanted; do needed="$needed $word"; done
+        for word in $wanted; do
+            needed="$needed $word"
+        done
     fi
     visit_unit "${2:-}"
     while [ -n "$unread" ]; do

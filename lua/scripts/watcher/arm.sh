@@ -27,7 +27,9 @@ check_share() {
     server=${mount##*,addr=}
     server=${server%%,*}
     case $(ip route get "$server" 2>&1) in local*) fail 'the node itself serves the share' ;; esac
-    [ "$server" != "${SSH_CONNECTION%% *}" ] || fail "the share's file server is the controller's own machine"
+    if [ "$server" = "${SSH_CONNECTION%% *}" ]; then
+        fail "the share's file server is the controller's own machine"
+    fi
 }
 
 # Creates the grant's directory on the share, and removes older grants. No watcher is running, so none of them is held.
@@ -39,14 +41,25 @@ create_grant() {
         expected=$PWD/$1
         mkdir -p -m 755 -- "${1%/*}" "$1"
         cd -P -- "./$1"
-        [ "$PWD" = "$expected" ] || { printf "%s leads through a symbolic link\n" "$expected" >&2 && exit 1; }
+        if [ "$PWD" != "$expected" ]; then
+            printf "%s leads through a symbolic link\n" "$expected" >&2
+            exit 1
+        fi
         mkdir -p -m 755 "$2" "$2/alive"
-        for old in ?????????????????; do [ "$old" -lt "$2" ] && rm -rf "./$old" || :; done 2>/dev/null'
+        for old in ?????????????????; do
+            if [ "$old" -lt "$2" ]; then
+                rm -rf "./$old" || :
+            fi
+        done 2>/dev/null'
     found=$(timeout -s KILL 10 sh -c "$share_users"'
         find_fence_path "$1" create >&2 || exit
         run_in "${path%/*/*}" "$2" "${1##*/.baton-fence/}" "$3" >&2 || exit
         printf %s "$as|$path"' sh "$directory" "$create" "$grant")
-    case $? in 0) ;; 137) fail "$share hangs" ;; *) exit 1 ;; esac
+    case $? in
+    0) ;;
+    137) fail "$share hangs" ;;
+    *) exit 1 ;;
+    esac
     as=${found%%|*} directory=${found#*|}
 }
 
@@ -63,9 +76,12 @@ print_lease_warning() {
 # RefuseManualStop also keeps needrestart from restarting the unit. At a shutdown the unit of shutdown.lua stops first,
 # and disarms it. FailureAction=reboot-immediate would sync.
 start_watcher() {
-    while [ -h "/run/systemd/units/invocation:$unit.service" ]; do sleep 0.1; done
+    while [ -h "/run/systemd/units/invocation:$unit.service" ]; do
+        sleep 0.1
+    done
     rm -f "$state/stopping" "$state/poweroff"
-    printf '%s' "$8" >"$state/watch" && printf '%s' "$timer" >"$state/timer" || exit
+    printf '%s' "$8" >"$state/watch" || exit
+    printf '%s' "$timer" >"$state/timer" || exit
     reset="echo '<0>baton: the watcher of $group has ended' >/dev/kmsg"
     reset="$reset; [ ! -e $state/poweroff ] || { echo o >/proc/sysrq-trigger; sleep 0.7; }; echo b >/proc/sysrq-trigger"
     systemd-run --quiet --collect --unit "$unit" --description="Reset this machine if the lease of $group ends" \
@@ -81,15 +97,24 @@ start_watcher() {
 
 umask 077
 check_node
-[ -n "$grant" ] || { check_share && echo "$server"; exit; } # `baton new` only checks.
+if [ -z "$grant" ]; then # `baton new` only checks.
+    check_share
+    echo "$server"
+    exit
+fi
 if [ ${#grant} = 16 ]; then
-    perl -e "$timer" "$group" && check_share && create_grant && echo "trial $server $(print_lease_warning)"
+    perl -e "$timer" "$group" || exit
+    check_share
+    create_grant
+    echo "trial $server $(print_lease_warning)"
     exit
 fi
 mkdir -p "$state" || exit
 lock_state || exit
 if ! read_grant; then
-    check_share 9<&- && create_grant 9<&- && start_watcher "$@"
+    check_share 9<&-
+    create_grant 9<&-
+    start_watcher "$@"
 elif [ "$grant" -gt "$held" ]; then
     # This also applies during an orderly stop: the new grant lets the controller renew the lease, and avoid a reset.
     write_state grant "$grant"

@@ -13,24 +13,37 @@ group=$1 state=/run/baton-watcher/$1
 # Sets $now to the uptime in hundredths of a second.
 read_clock() {
     read -r now _ </proc/uptime
-    now=$((${now%.*} * 100 + 1${now#*.} - 100))
+    now=$((${now%.*} * 100 + 1${now#*.} - 100)) # The prefix 1 keeps a fraction such as 08 from being read as octal.
 }
 
 # Takes the lock of the state as fd 9. Whoever can open the directory can hold that lock.
-lock_state() { chmod 700 "$state" && exec 9<"$state" && flock 9; }
+lock_state() {
+    chmod 700 "$state" || return
+    exec 9<"$state" || return
+    flock 9
+}
 
 # write_state NAME VALUE
 write_state() { echo "$2" >"$state/$1.$$" && mv -f "$state/$1.$$" "$state/$1"; }
 
 # Sets $held to the number of the grant. Fails if the watcher is not armed.
-read_grant() { held=0 && { read -r held <"$state/grant"; } 2>/dev/null; }
+read_grant() {
+    held=0
+    read -r held 2>/dev/null <"$state/grant"
+}
 
 # Prints "none", or "armed|stopping GRANT STAMP AGE". AGE is the seconds since the share has renewed the lease.
 print_report() {
-    read_grant || { echo none && return; }
+    if ! read_grant; then
+        echo none
+        return
+    fi
     read -r renewed <"$state/share"
     read_clock
-    [ -e "$state/stopping" ] && word=stopping || word=armed
+    word=armed
+    if [ -e "$state/stopping" ]; then
+        word=stopping
+    fi
     echo "$word $held $now $(((now - renewed) / 100))"
 }
 

@@ -5,7 +5,11 @@
 if [ ${#3} = 16 ]; then
     find_fence_path "$2" || fail "$2 has disappeared"
     run_in "$path" '
-        if mkdir "$1/alive/1" 2>/dev/null; then echo renewed; else echo revoked; fi
+        if mkdir "$1/alive/1" 2>/dev/null; then
+            echo renewed
+        else
+            echo revoked
+        fi
         exec rm -rf -- "$1"' "$3"
     exit
 fi

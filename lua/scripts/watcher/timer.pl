@@ -10,12 +10,27 @@ my $grant = "/run/baton-watcher/$group/grant";
 my $poweroff = "/run/baton-watcher/$group/poweroff";
 $0 = "baton-watcher";
 
-sub open_file { open my $file, $_[0], $_[1] or die "$_[1]: $!\n"; $file }
-my ($uptime, $trigger) = (open_file("<", "/proc/uptime"), open_file(">", "/proc/sysrq-trigger"));
+sub open_file {
+    my ($mode, $path) = @_;
+    open my $file, $mode, $path or die "$path: $!\n";
+    return $file;
+}
+
+my $uptime = open_file("<", "/proc/uptime");
+my $trigger = open_file(">", "/proc/sysrq-trigger");
 open my $console, ">", "/dev/kmsg";
 
 # The system call number of mlockall, by the e_machine of this program (elf(5)). 3 is MCL_CURRENT | MCL_FUTURE.
-my %numbers = (62 => 151, map({ $_ => 152 } 3, 21, 22, 40), map { $_ => 230 } 183, 243, 258);
+my %numbers = (
+    3   => 152, # i386
+    21  => 152, # ppc64
+    22  => 152, # s390
+    40  => 152, # arm
+    62  => 151, # x86-64
+    183 => 230, # arm64
+    243 => 230, # riscv
+    258 => 230, # loongarch
+);
 sysread open_file("<", $^X), my $header, 20;
 my $mlockall = $numbers{unpack "x18 S", $header} or die "the watcher does not know this kind of processor\n";
 syscall($mlockall, 3) == 0 or die "the watcher can't lock its memory: $!\n";
@@ -25,7 +40,11 @@ syscall($mlockall, 3) == 0 or die "the watcher can't lock its memory: $!\n";
 socket my $systemd, 1, 2, 0 or die "socket: $!\n";
 connect $systemd, pack "S a*", 1, $ENV{NOTIFY_SOCKET} =~ s/^@/\0/r or die "NOTIFY_SOCKET: $!\n";
 
-sub read_clock { sysseek $uptime, 0, 0; sysread $uptime, my $text, 64; 100 * (split " ", $text)[0] }
+sub read_clock {
+    sysseek $uptime, 0, 0;
+    sysread $uptime, my $text, 64;
+    return 100 * (split " ", $text)[0];
+}
 
 # Resets the machine without a sync, because the kernel must not send cached writes to the share later.
 sub reset_if_armed {
@@ -48,6 +67,8 @@ while (1) {
     sysread $lease, $input, 512, length $input or reset_if_armed("the watcher of $group has ended");
     ($end, $grace) = ($1, $2) while $input =~ s/^(\d+) (\d+)\n//;
     my $watchdog_us = 10000 * int($end + 100 - read_clock());
-    send $systemd, "READY=1\nWATCHDOG_USEC=$watchdog_us\nWATCHDOG=1", 0x40 # MSG_DONTWAIT
-        if $watchdog_us > 0 and $is_armed ||= -e $grant;
+    next if $watchdog_us <= 0;
+    $is_armed ||= -e $grant;
+    # 0x40 is MSG_DONTWAIT.
+    send $systemd, "READY=1\nWATCHDOG_USEC=$watchdog_us\nWATCHDOG=1", 0x40 if $is_armed;
 }

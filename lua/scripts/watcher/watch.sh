@@ -20,7 +20,9 @@ sleep_centiseconds() { sleep "$(($1 / 100)).$(($1 / 10 % 10))$(($1 % 10))"; }
 # Sets $since to the time of the newest renewal, and $left to the time until the deadline.
 read_lease() {
     for source in controller share; do
-        read -r stamp <"$state/$source" && [ "$stamp" -gt "$since" ] && since=$stamp
+        if read -r stamp <"$state/$source" && [ "$stamp" -gt "$since" ]; then
+            since=$stamp
+        fi
     done
     read_clock
     left=$((since + lease + grace - now))
@@ -29,23 +31,36 @@ read_lease() {
 # True while a request of the controller is changing something on this node; see record_operation in node.sh.
 has_request() {
     for record in "/run/baton-node-0/$group"@*; do
-        [ -s "$record" ] && IFS=: read -r pid _ <"$record" && [ -e "/proc/${pid:-none}" ] && return
+        [ -s "$record" ] || continue
+        IFS=: read -r pid _ <"$record" || continue
+        if [ -e "/proc/${pid:-none}" ]; then
+            return 0
+        fi
     done
     return 1
 }
 
+holds_grant() { read_grant && [ "$held" = "$1" ]; }
+
 # Makes node.sh refuse starts. Fails if the controller has replaced the grant $1 in the meantime.
 block_starts() (
-    lock_state && read_grant && [ "$held" = "$1" ] && : >"$state/stopping" &&
-        read_clock && write_state barred "${now}0"
+    lock_state || exit
+    holds_grant "$1" || exit
+    : >"$state/stopping" || exit
+    read_clock
+    write_state barred "${now}0"
 )
 
 # stop_resources COMMAND…: runs the stop command and the sync. Fails if a request was in progress, because a start that
 # was admitted earlier may outlast the stop.
 stop_resources() {
-    has_request
-    was_idle=$?
-    "$@" && [ $was_idle = 1 ] && sh "$stop_list" sync
+    was_idle=true
+    if has_request; then
+        was_idle=false
+    fi
+    "$@" || return
+    $was_idle || return
+    sh "$stop_list" sync
 }
 
 # Stops the resources and disarms the watcher. Half of the remaining time is reserved for the kill and the sync. If
@@ -53,23 +68,32 @@ stop_resources() {
 stop_and_disarm() {
     echo "the grant is revoked: stopping the resources of $group"
     read_lease
-    stop_resources timeout -s KILL "$((left / 200)).$((left / 20 % 10))1" sh "$stop_list" stop ||
+    half_seconds=$((left / 200)).$((left / 20 % 10))1 # never 0, which would disable the timeout
+    if ! stop_resources timeout -s KILL "$half_seconds" sh "$stop_list" stop; then
         until stop_resources sh "$stop_list" kill; do
             sleep_centiseconds 20
-            read_grant && [ "$held" = "$1" ] || { rm -f "$state/stopping" && return; }
+            if ! holds_grant "$1" && rm -f "$state/stopping"; then
+                return
+            fi
         done
+    fi
     flock "$state" rm -f "$state/grant" # arm.sh must not write it again after this.
 }
 
 # Replaces the revoked grant $1 by the newer one that a standby has put beside it. Fails if there is none.
 accept_offer() (
-    # A change of the directory defeats its cache. Reading a file could earn a delegation, which delays a revocation.
+    # Changing the directory invalidates the client's cache. Offers are names, not files: the server could grant an NFS
+    # delegation to a client that reads a file, which would delay a revocation.
     offers=$(on_share 'cd "$1" || exit; mkdir poll; rmdir poll && echo new-*/*' "$1")
     offer=${offers##*new-}
     number=${offer%%/*}
-    [ "$number" -gt "$1" ] && signature=$(sign "grant ${directory##*/} $number" <"$key_file") || exit
+    [ "$number" -gt "$1" ] || exit
+    signature=$(sign "grant ${directory##*/} $number" <"$key_file") || exit
     [ "$offer" = "$number/$signature" ] || exit
-    lock_state && read_grant && [ "$number" -gt "$held" ] && write_state grant "$number"
+    lock_state || exit
+    read_grant || exit
+    [ "$number" -gt "$held" ] || exit
+    write_state grant "$number"
 )
 
 # Waits for the controller to replace the revoked grant $1, which it does if this node was only stalled or cut off for a
@@ -78,10 +102,14 @@ accept_offer() (
 await_grant() {
     read_clock
     earliest=$((now + lease / 5)) reserve=$((lease > 2000 ? lease / 4 : 500))
-    while read_grant && [ "$held" = "$1" ]; do
-        ! accept_offer "$1" || return 0
+    while holds_grant "$1"; do
+        if accept_offer "$1"; then
+            return 0
+        fi
         read_lease
-        [ "$now" -lt $earliest ] || [ $left -gt $reserve ] || return 1
+        if [ "$now" -ge $earliest ] && [ $left -le $reserve ]; then
+            return 1
+        fi
         sleep_centiseconds 20
     done
 }
@@ -98,7 +126,10 @@ renew_on_share() {
             [ -z "$last" ] || on_share 'exec rmdir "$1"' "$last"
             last=$held/alive/$now
         elif on_share '[ -f "$1/alive" ] && [ ! -d "$1/drill" ]' "$held"; then
-            ! await_grant "$held" && block_starts "$held" || continue
+            if await_grant "$held"; then
+                continue
+            fi
+            block_starts "$held" || continue
             stop_and_disarm "$held" 2>&1
             return
         fi
@@ -111,8 +142,10 @@ has_own_kernel || fail 'this node has no kernel of its own'
 # The controller relies on this first lease only after it has seen the watcher, so a revocation comes later.
 read_clock
 since=$now
-echo $((since + lease + grace)) $grace >&3 && echo "$now" >"$state/controller" && echo "$now" >"$state/share" &&
-    write_state grant "$3" || exit
+echo $((since + lease + grace)) $grace >&3 || exit
+echo "$now" >"$state/controller" || exit
+echo "$now" >"$state/share" || exit
+write_state grant "$3" || exit
 renewal=none
 while [ -e "$state/grant" ]; do
     read_lease
