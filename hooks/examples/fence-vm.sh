@@ -5,4 +5,5 @@
 #
 # A fence hook must exit with 0 only if the server is off. The machine's state therefore decides, not `virsh destroy`.
 export LIBVIRT_DEFAULT_URI=qemu+ssh://fence@hypervisor/system
-virsh destroy "$BATON_NODE"; [ "$(virsh domstate "$BATON_NODE")" = "shut off" ]
+virsh destroy "$BATON_NODE"
+[ "$(virsh domstate "$BATON_NODE")" = "shut off" ]

@@ -43,8 +43,9 @@ load_settings() {
     check_settings
     settings=$(cat "$conf")
     only=$(get_setting group)
-    [ -z "$only" ] || [ "$only" = "${BATON_GROUP:-}" ] ||
+    if [ -n "$only" ] && [ "$only" != "${BATON_GROUP:-}" ]; then
         die $EX_NOT_MINE "this hook is only for group $only, as set in $conf"
+    fi
 }
 
 # Exits unless the settings file is readable and private. It names the files with secrets.
@@ -59,9 +60,13 @@ check_settings() {
 list_settings() {
     rest=$settings$newline
     while [ -n "$rest" ]; do
-        line=${rest%%"$newline"*} rest=${rest#*"$newline"}
-        trim "${line%%=*}"
-        [ "$trimmed" = "$1" ] && [ "$line" != "${line#*=}" ] || continue
+        line=${rest%%"$newline"*}
+        rest=${rest#*"$newline"}
+        case $line in
+        *=*) trim "${line%%=*}" ;;
+        *) continue ;;
+        esac
+        [ "$trimmed" = "$1" ] || continue
         trim "${line#*=}"
         printf '%s\n' "$trimmed"
     done
@@ -124,7 +129,12 @@ get_number_setting() {
     number=$(get_setting "$1" "$2")
     case $number in
     '' | *[!0-9]* | ??????*) ;;
-    *) [ "$number" -lt "$3" ] || [ "$number" -gt "$4" ] || { printf '%s' "$number" && return; } ;;
+    *)
+        if [ "$number" -ge "$3" ] && [ "$number" -le "$4" ]; then
+            printf '%s' "$number"
+            return
+        fi
+        ;;
     esac
     die $EX_CONFIG "$conf: $1 must be a number from $3 to $4"
 }
@@ -168,7 +178,9 @@ get_tls_setting() {
 # read_secret NAME: prints the first line, without CR, of the file that the setting NAME names; nothing if it is unset.
 read_secret() {
     secret_file=$(get_setting "$1")
-    [ "$conf" != '<notify>' ] || get_setting "${1%_file}"
+    if [ "$conf" = '<notify>' ]; then
+        get_setting "${1%_file}"
+    fi
     [ -n "$secret_file" ] || return 0
     check_private_file "$secret_file"
     head -n 1 "$secret_file" | tr -d '\r'
@@ -213,7 +225,10 @@ print_curl_option() {
 # last word of each value in $work/curl, and the path of the URL.
 redact_secrets() {
     awk 'NR == FNR {
-            sub(/^[^"]*"/, ""); sub(/"$/, ""); gsub(/\\"/, "\""); gsub(/\\\\/, "\\")
+            sub(/^[^"]*"/, "")
+            sub(/"$/, "")
+            gsub(/\\"/, "\"")
+            gsub(/\\\\/, "\\")
             sub(/^.* /, "")
             secrets[$0]
             if (sub(/^https?:\/\/[^\/]*/, "")) secrets[$0]
@@ -262,7 +277,10 @@ is_end_event() {
 
 # Prints a one-line summary of the event. For a blocked group that is the headline, which has the operator's command.
 format_summary() {
-    [ -z "${BATON_SUBJECT:-}" ] || { to_single_line "$BATON_SUBJECT" 400 && return; }
+    if [ -n "${BATON_SUBJECT:-}" ]; then
+        to_single_line "$BATON_SUBJECT" 400
+        return
+    fi
     if [ "${BATON_EVENT:-}" = blocked ] && [ -n "${BATON_HEADLINE:-}" ]; then
         to_single_line "$BATON_HEADLINE" 400
         return
@@ -277,12 +295,19 @@ format_summary() {
     failed) what="move FAILED" ;;
     unexpected-instance)
         what="an UNEXPECTED INSTANCE runs, and is being stopped"
-        ! is_end_event || what="the unexpected instance is stopped"
+        if is_end_event; then
+            what="the unexpected instance is stopped"
+        fi
         ;;
     remediation)
         what="a repair begins"
-        ! is_end_event || what="a repair is done"
-        case ${BATON_WHY:-} in *" on ${BATON_NODE:-} begins: "*) ;; *" failed: "*) what="a repair FAILED" ;; esac
+        if is_end_event; then
+            what="a repair is done"
+        fi
+        case ${BATON_WHY:-} in
+        *" on ${BATON_NODE:-} begins: "*) ;;
+        *" failed: "*) what="a repair FAILED" ;;
+        esac
         ;;
     blocked) what="BLOCKED: no move until somebody decides" ;;
     move-end) what="the move has ended: ${BATON_RESULT:-?}" ;;
@@ -303,7 +328,9 @@ format_summary() {
     transition) what="${BATON_FROM:-?} to ${BATON_TO:-?}" ;;
     *) what=${BATON_EVENT:-no event} ;;
     esac
-    ! is_test || what="TEST, nothing has happened: $what"
+    if is_test; then
+        what="TEST, nothing has happened: $what"
+    fi
     where=${BATON_NODE:+, node $BATON_NODE}
     if [ "${BATON_EVENT:-}" != up ] && [ -n "${BATON_OLD_NODE:-}" ] &&
         [ "${BATON_NEW_NODE:-$BATON_OLD_NODE}" != "$BATON_OLD_NODE" ]; then

@@ -9,18 +9,25 @@ for _ in 1 2 3 4 5; do # A watcher without a grant exits by itself.
     sleep 1
 done
 rm -rf "/run/baton-watcher/$1" /run/baton-node-*/"$1"@*
-[ -z "$3" ] || { rm -f "$3/$1"@* && { rmdir "$3" 2>/dev/null || :; }; }
+if [ -n "$3" ] && rm -f "$3/$1"@*; then
+    rmdir "$3" 2>/dev/null || :
+fi
 # With root_squash, only the owner may delete, and the directory may be below the top of the share.
 # The directory is entered and then checked, because the share's owner can replace it by a link at any time.
 # shellcheck disable=SC2016
 remove_leases='top=$(pwd -P)
-    cd -P .baton-fence && [ "$(pwd -P)" = "$top/.baton-fence" ] && rm -rf "./$0" "./$0",*'
-# shellcheck disable=SC2016
-[ -z "$4" ] || timeout -s KILL 10 find -H "$4" -maxdepth 3 -type d -name .baton-fence -prune -execdir sh -c '
-    as="setpriv --reuid $(stat -c %u "$1") --regid $(stat -c %g "$1") --clear-groups"
-    $as sh -c "$2" "$0"
-    $as rmdir "$1"' "$1" {} "$remove_leases" \; 2>/dev/null || :
-[ "$5" != last ] || rm -rf /run/baton-units /run/baton-listener* /run/baton-ocf /run/baton-hook-* \
-    /run/baton-*.outside /run/baton-node-*
+    cd -P .baton-fence || exit
+    [ "$(pwd -P)" = "$top/.baton-fence" ] || exit
+    rm -rf "./$0" "./$0",*'
+if [ -n "$4" ]; then
+    # shellcheck disable=SC2016
+    timeout -s KILL 10 find -H "$4" -maxdepth 3 -type d -name .baton-fence -prune -execdir sh -c '
+        as="setpriv --reuid $(stat -c %u "$1") --regid $(stat -c %g "$1") --clear-groups"
+        $as sh -c "$2" "$0"
+        $as rmdir "$1"' "$1" {} "$remove_leases" \; 2>/dev/null || :
+fi
+if [ "$5" = last ]; then
+    rm -rf /run/baton-units /run/baton-listener* /run/baton-ocf /run/baton-hook-* /run/baton-*.outside /run/baton-node-*
+fi
 rmdir /run/baton-watcher 2>/dev/null || :
 [ -z "${6:-}" ] || sh -c "$6" sh "$7" "$8"

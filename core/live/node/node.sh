@@ -17,7 +17,7 @@ NL='
 # Sets $now to the uptime in milliseconds.
 read_clock() {
     read -r now _ </proc/uptime
-    now=$((${now%.*} * 1000 + 1${now#*.}0 - 1000))
+    now=$((${now%.*} * 1000 + 1${now#*.}0 - 1000)) # The prefix 1 keeps a fraction such as 08 from being read as octal.
 }
 
 # Sets $process to "PID:START" of the calling shell or subshell. The kernel reuses a PID, but not
@@ -46,23 +46,31 @@ list_processes() {
         xargs grep -ls -e "BATON_REQUEST=$tag" -e "^Max file locks  *$tag ")
     printf '%s\n' /proc/[0-9]*/stat | xargs grep -asH '' |
         KNOWN="$2 $tagged" awk -v shell=$$ -v ip="$ip_pid" -v caller="${process%:*}" '
-            BEGIN { n = split(ENVIRON["KNOWN"], list); while (n) known[list[n--]] }
+            BEGIN {
+                count = split(ENVIRON["KNOWN"], list)
+                for (i = 1; i <= count; i++) known[list[i]]
+            }
             {
                 split($1, path, "/")
                 pid = path[3]
                 sub(/.*\) /, "")
-                if ($1 == "Z" && $18 == 1) next
-                parent[pid] = $2; leader[pid] = $4; name[pid] = pid ":" $20
-                if (name[pid] in known || ("/proc/" pid "/environ") in known ||
-                    ("/proc/" pid "/limits") in known) found[pid]
+                if ($1 == "Z" && $18 == 1) next # a zombie without other threads
+                parent[pid] = $2
+                leader[pid] = $4
+                name[pid] = pid ":" $20
+                is_tagged = ("/proc/" pid "/environ") in known || ("/proc/" pid "/limits") in known
+                if (is_tagged || name[pid] in known) found[pid]
             }
             END {
                 do {
                     more = 0
-                    for (pid in parent) if (!(pid in found) && pid != caller &&
-                        (parent[pid] in found || leader[pid] in found && leader[pid] != shell)) {
-                        found[pid]
-                        more = 1
+                    for (pid in parent) {
+                        if (pid in found || pid == caller) continue
+                        is_in_session = leader[pid] in found && leader[pid] != shell
+                        if (is_in_session || parent[pid] in found) {
+                            found[pid]
+                            more = 1
+                        }
                     }
                 } while (more)
                 for (pid in found) report(pid)
@@ -81,14 +89,24 @@ terminate_processes() {
     identify_process
     read_clock
     kill_at=$((now + grace / 2)) remaining=$2 signal=TERM round=0 groups=
-    while [ $((round += 1)) -le $((grace / 40 + 25)) ]; do
+    grace_rounds=$((grace / 40 + 1))
+    while [ $round -lt $((grace_rounds + 24)) ]; do
+        round=$((round + 1))
         listed=$(list_processes "$1" "$remaining") || continue
         remaining=$listed groups=${groups:-$listed}
         read_clock
-        [ -n "$listed" ] && [ "$now" -lt $kill_at ] && [ $round -le $((grace / 40 + 1)) ] || signal=KILL
+        if [ -z "$listed" ] || [ "$now" -ge $kill_at ] || [ $round -gt $grace_rounds ]; then
+            signal=KILL
+        fi
         # A scan of /proc can miss a process that forks and exits repeatedly, so process groups are killed too.
-        for one in $remaining; do kill -$signal "${one%:*}"; done
-        [ $signal != KILL ] || for one in $groups; do kill -KILL "-${one%:*}"; done
+        for one in $remaining; do
+            kill -$signal "${one%:*}"
+        done
+        if [ $signal = KILL ]; then
+            for one in $groups; do
+                kill -KILL "-${one%:*}"
+            done
+        fi
         # The file is overwritten without truncation, because a reader would take an empty list as "all exited".
         [ -z "$3" ] || echo "$remaining" 1<>"$3"
         [ -n "$remaining" ] || return 0
@@ -117,7 +135,9 @@ find_record_directory() {
         records=$records/baton-node-$uid
         [ -e "$records" ] || mkdir -m 700 "$records"
         # shellcheck disable=SC3067  # all three shells have -O
-        [ ! -h "$records" ] && [ -d "$records" ] && [ -O "$records" ] && return
+        if [ ! -h "$records" ] && [ -d "$records" ] && [ -O "$records" ]; then
+            return 0
+        fi
     done
     records=/nonexistent # Not a directory that another user has made.
     return 1
@@ -135,38 +155,64 @@ record_operation() {
         number=${other#"$records/$scope",}
         number=${number%,*}
         is_number "$number" || continue
-        [ "$number" -le "$newest" ] || newest=$number
+        if [ "$number" -gt "$newest" ]; then
+            newest=$number
+        fi
         [ "$number" -lt "$operation" ] || continue
         known='' claim=$records/claimed,${other##*,}
-        [ ! -s "$other" ] || { true >>"$claim"; read -r known <"$other"; }
+        if [ -s "$other" ]; then
+            true >>"$claim"
+            read -r known <"$other"
+        fi
         if [ -z "$known" ] || terminate_processes "${other##*,}" "$known" "$other"; then
             set -- "$@" "$other" "$claim"
         else
             status=blocked survivors=$remaining
         fi
     done
-    [ $# -lt 32 ] || rm -f -- "$@"
+    # Old records are removed in batches, which saves most operations a process.
+    if [ $# -ge 32 ]; then
+        rm -f -- "$@"
+    fi
 }
 
 # Succeeds if the self-fencing watcher has stopped the group since this request was sent, or if the controller has not
 # yet seen that stop. See lua/scripts/watcher/common.sh.
 is_self_fenced() {
     set -- "/run/baton-watcher/${scope%@*}"
-    [ -e "$1/stopping" ] || { read -r barred <"$1/barred" && [ $((deadline - timeout)) -le "$barred" ]; }
+    if [ -e "$1/stopping" ]; then
+        return 0
+    fi
+    read -r barred <"$1/barred" || return
+    [ $((deadline - timeout)) -le "$barred" ]
 }
+
+# True if the request belongs to a start, and modifies the node.
+is_start_command() { [ "$changes" = 1 ] && [ "$starts" = 1 ]; }
 
 # Fails, with the reason in $status, if the request must not run. Only a start is refused because of another operation,
 # since a stop is always safe. Sets $timeout to the remaining time.
 admit_request() {
-    [ "$operation" = 0 ] || ! find_record_directory || record_operation
-    [ "$starts" = 0 ] || [ "$newest" -le "$operation" ] || status=superseded
-    [ "$changes$starts" != 11 ] || ! is_self_fenced || status=late
-    [ "$starts" = 0 ] || [ "$status" = exited ] || return 1
+    if [ "$operation" != 0 ] && find_record_directory; then
+        record_operation
+    fi
+    if [ "$starts" != 0 ]; then
+        if [ "$newest" -gt "$operation" ]; then
+            status=superseded
+        fi
+        if is_start_command && is_self_fenced; then
+            status=late
+        fi
+        [ "$status" = exited ] || return 1
+    fi
     read_clock
-    [ $((deadline - now)) -ge "$timeout" ] || timeout=$((deadline - now))
-    [ "$timeout" -le "$grace" ] || return 0
-    status=late
-    return 1
+    if [ $((deadline - now)) -lt "$timeout" ]; then
+        timeout=$((deadline - now))
+    fi
+    if [ "$timeout" -le "$grace" ]; then
+        status=late
+        return 1
+    fi
 }
 
 # ---- Commands -----------------------------------------------------------------------------------
@@ -186,15 +232,17 @@ exec_command() {
     # The request's assignments may overwrite any variable of this script, except those named baton_*.
     baton_count=$variables baton_prefix=$prefix baton_setsid=$setsid baton_times="$term_at $grace"
     baton_reaper=${reaper?} baton_perl=
-    [ "$changes$starts" != 11 ] || baton_perl=$perl
+    if is_start_command; then
+        baton_perl=$perl
+    fi
     while [ $((baton_count -= 1)) -ge 0 ]; do
         export "${1?}"
         shift
     done
-    command -v -- "$1" >/dev/null || [ -e "$1" ] || {
+    if ! command -v -- "$1" >/dev/null && [ ! -e "$1" ]; then
         printf '%s: command not found\n' "$1" >&2
         exit 127
-    }
+    fi
     IFS=' '
     # shellcheck disable=SC2086  # several words
     if [ -n "$baton_perl" ]; then
@@ -211,15 +259,23 @@ supervise_command() {
     fraction=$((run_ms % 1000 + 1000))
     sleep "$((run_ms / 1000)).${fraction#1}" 3<&- 4>&- &
     timer=$!
-    { read -r _; kill -s KILL $timer; } <&3 &
+    {
+        read -r _
+        kill -s KILL $timer
+    } <&3 &
     echo $timer
     wait $timer
     reason=$?
     kill -s KILL $!
     wait $!
-    [ $reason -le 128 ] || [ $reason = 137 ] || [ $reason = 143 ] || return 0
+    # The number of SIGUSR1 depends on the processor, so any signal but SIGKILL and SIGTERM counts.
+    if [ $reason -gt 128 ] && [ $reason != 137 ] && [ $reason != 143 ]; then
+        return 0
+    fi
     # A start gets no grace period after EOF: in a pool another controller may act as soon as this batond is gone.
-    [ $reason = 0 ] || [ "$starts" = 0 ] || grace=0
+    if [ $reason != 0 ] && [ "$starts" != 0 ]; then
+        grace=0
+    fi
     terminate_processes "$id" "$session" "$record"
 }
 
@@ -247,9 +303,14 @@ launch_command() {
 forward_stderr() {
     trap '' TERM
     read -r timer
-    ! IFS= read -r errors || errors=$errors$NL$(tail -c 65536)
+    if IFS= read -r errors; then
+        errors=$errors$NL$(tail -c 65536)
+    fi
     kill -s USR1 "$timer"
-    case $errors in *" <$id:"*) code=${errors##*" <$id:"} ;; *) code= ;; esac
+    case $errors in
+    *" <$id:"*) code=${errors##*" <$id:"} ;;
+    *) code= ;;
+    esac
     printf '%serr\n%s%s%soff\n' "$mark" "${errors%" <$id:$code"}" "${code#*>}" "$mark"
     is_number "${code%%>*}" || return 137
     return "${code%%>*}"
@@ -263,7 +324,10 @@ run_command() {
     code=$?
     read_clock
     [ "$now" -lt $term_at ] || status=timeout
-    [ "$changes" = 1 ] && [ $code:$status != 0:exited ] || return 0
+    [ "$changes" = 1 ] || return 0
+    if [ $code = 0 ] && [ $status = exited ]; then
+        return 0
+    fi
     known=
     [ -z "$record" ] || read -r known <"$record"
     terminate_processes "$id" "$known" "$record" || status=blocked survivors=$remaining record=
@@ -272,9 +336,14 @@ run_command() {
 # Runs a command without supervision, which costs more than a small probe itself. remote.shell_with_timeout marks such
 # commands: they run under `timeout -s KILL` and print only errors. $1 holds the message for a timeout.
 run_unsupervised() {
-    errors=$(setsid='' variables=2 && exec_command LANG=C "$@" </dev/null 2>&1 6>&- 7<&- 9>&-)
+    errors=$(
+        setsid='' variables=2
+        exec_command LANG=C "$@" </dev/null 2>&1 6>&- 7<&- 9>&-
+    )
     code=$?
-    [ $code != 137 ] || errors=${1#*=} code=1
+    if [ $code = 137 ]; then
+        errors=${1#*=} code=1
+    fi
     printf '%serr\n%s' "$mark" "$errors"
 }
 
@@ -309,7 +378,9 @@ run_announcer() {
 # BusyBox's ip has no -batch.
 start_address_helpers() {
     helpers=failed
-    find_record_directory && set -- "$records/$id.9" "$records/$id.6" "$records/$id.7" && mkfifo "$@" || return
+    find_record_directory || return
+    set -- "$records/$id.9" "$records/$id.6" "$records/$id.7"
+    mkfifo "$@" || return
     ({ exec <"$1" >/dev/null && run_announcer; } &)
     exec 9>"$1"
     helpers=started
@@ -329,7 +400,12 @@ run_ip() {
         clean=true
         while IFS= read -r answer <&7; do
             case $answer in
-            '1: lo: '*) $clean && return 0 || break ;;
+            '1: lo: '*) # The answer about lo marks the end of the output.
+                if $clean; then
+                    return 0
+                fi
+                break
+                ;;
             [0-9]*:*) found=${found:+$found$NL}$answer ;;
             *) clean=false ;;
             esac
@@ -353,19 +429,28 @@ announce_address() {
     else
         (echo "$interface $address" | run_announcer &) >/dev/null 2>&1
     fi
-    command -v perl >/dev/null || command -v "$tool" >/dev/null ||
+    if ! command -v perl >/dev/null && ! command -v "$tool" >/dev/null; then
         echo "perl is not installed, so the address can't be announced: other hosts notice the move late" >&2
+    fi
 }
 
-# Adds and announces an address. An IPv6 address gets two flags, which BusyBox's ip does not support. Duplicate address
-# detection would keep it unusable for a second or more. And Linux prefers the newest address as the source of outgoing
-# connections, unless it is deprecated (RFC 6724, 5, rule 3).
-add_address() {
+# An IPv6 address gets two flags, which BusyBox's ip does not support. Duplicate address detection would keep it
+# unusable for a second or more. And Linux prefers the newest address as the source of outgoing connections, unless it
+# is deprecated (RFC 6724, 5, rule 3).
+add_to_interface() {
     set -- address add "$cidr" dev "$interface" ${label:+label "$label"}
+    if [ "$family" = 6 ] && run_ip "$@" nodad preferred_lft 0 2>/dev/null; then
+        return 0
+    fi
+    run_ip "$@" || [ -n "$(ip -o address show dev "$interface" to "$address" 2>/dev/null)" ]
+}
+
+# Adds and announces an address.
+add_address() {
     find_address
-    [ "$output" = "${interface%%:*}" ] ||
-        { [ "$family" = 6 ] && run_ip "$@" nodad preferred_lft 0 2>/dev/null; } || run_ip "$@" ||
-        [ -n "$(ip -o address show dev "$interface" to "$address" 2>/dev/null)" ] || return 3
+    if [ "$output" != "${interface%%:*}" ]; then
+        add_to_interface || return 3
+    fi
     output=$interface
     announce_address
 }
@@ -374,10 +459,12 @@ add_address() {
 # other addresses of the subnet too.
 delete_from_interface() {
     sysctl=/proc/sys/net/ipv4/conf/${1%%:*}/promote_secondaries
-    {
-        [ "$family" = 6 ] || { read -r value <"$sysctl"; [ "$value" = 1 ]; } || echo 1 >"$sysctl" ||
-            perl -e "$neighbours" promote "$1"
-    } 2>/dev/null
+    if [ "$family" = 4 ]; then
+        read -r value <"$sysctl"
+        if [ "$value" != 1 ]; then
+            echo 1 >"$sysctl" || perl -e "$neighbours" promote "$1"
+        fi
+    fi 2>/dev/null
     run_ip address del "$2" dev "$1"
 }
 
@@ -389,8 +476,15 @@ reset_connections() {
 
 delete_address() {
     for round in 1 2 3 4 5 6 7 8; do
-        find_address || return $(($? != 3))
-        [ $round != 1 ] || reset_connections
+        find_address
+        case $? in
+        0) ;;
+        3) return 0 ;;
+        *) return 1 ;;
+        esac
+        if [ $round = 1 ]; then
+            reset_connections
+        fi
         # shellcheck disable=SC2086  # "2: eth0 inet 192.0.2.100/24 scope global"
         set -- $found
         delete_from_interface "$output" "$4" || break
@@ -398,11 +492,13 @@ delete_address() {
     return 3
 }
 
+has_carrier() { read -r carrier 2>/dev/null <"$1/carrier" && [ "$carrier" = 1 ]; }
+
 # Sets $output to the MAC address of another machine that uses $address. Exit codes are ignored, because they differ
 # between versions of arping. Replies from the node's own interfaces are skipped.
 check_address_unique() {
     link=/sys/class/net/${interface%%:*}
-    if [ -e "$link" ] && ! { read -r carrier <"$link/carrier" && [ "$carrier" = 1 ]; } 2>/dev/null; then
+    if [ -e "$link" ] && ! has_carrier "$link"; then
         echo "can't check for an address conflict on $interface: it has no carrier" >&2
         return 1
     elif replies=$(perl -e "$neighbours" probe "$interface" "$address" 2>/dev/null); then
@@ -419,7 +515,9 @@ check_address_unique() {
     [ -n "$replies" ] || return 0
     links=$(ip -o link show) || return 1
     for mac in $(echo "$replies" | grep -oiE '([0-9a-f]{2}:){5}[0-9a-f]{2}' | tr A-F a-f); do
-        case $links in *" $mac "*) ;; *) output=$mac && return 3 ;; esac
+        case $links in *" $mac "*) continue ;; esac
+        output=$mac
+        return 3
     done
 }
 
@@ -428,8 +526,12 @@ check_address_present() {
     find_address
     set -- $? "${interface%%:*}"
     [ "$1" = 3 ] || return "$1"
-    [ -d "/proc/sys/net/ipv4/conf/$2" ] || ip link show dev "$2" >/dev/null 2>&1 || output='no interface'
-    { read -r operstate <"/sys/class/net/$2/operstate"; } 2>/dev/null && case $operstate in *down) output='no link' ;; esac
+    if [ ! -d "/proc/sys/net/ipv4/conf/$2" ]; then
+        ip link show dev "$2" >/dev/null 2>&1 || output='no interface'
+    fi
+    if read -r operstate 2>/dev/null <"/sys/class/net/$2/operstate"; then
+        case $operstate in down | lowerlayerdown) output='no link' ;; esac
+    fi
     return 3
 }
 
@@ -437,10 +539,10 @@ check_address_present() {
 manage_address() {
     cidr=$2 address=${2%/*} interface=$3 label=${4:-} family=4 tool=arping
     case $address in *:*) family=6 tool=ndptool ;; esac
-    command -v ip >/dev/null || {
+    if ! command -v ip >/dev/null; then
         echo "ip (iproute2) is not installed" >&2
         return 1
-    }
+    fi
     case $1 in
     present) check_address_present ;;
     announce) find_address && announce_address ;;
@@ -463,17 +565,20 @@ is_token() {
 # Sets $output to the content of the file $1, or to "0 0" if there is no such file.
 read_token() {
     output='0 0'
-    [ ! -e "$1" ] || { read -r output <"$1" && is_token "$output"; } || {
+    [ -e "$1" ] || return 0
+    if ! read -r output <"$1" || ! is_token "$output"; then
         echo "$1 holds no fencing token" >&2
         return 1
-    }
+    fi
 }
 
 # Fails if a user other than root and the login can change the directory $1, or the way to it. A sticky parent, such as
 # /tmp, protects its entries.
 check_token_directory() {
     set -- "$1" "$1/."
-    while [ -n "${1%/*}" ] && [ "${1%/*}" != "$1" ]; do set -- "${1%/*}" "${1%/*}/." "$@"; done
+    while [ -n "${1%/*}" ] && [ "${1%/*}" != "$1" ]; do
+        set -- "${1%/*}" "${1%/*}/." "$@"
+    done
     foreign=$(find "$@" -maxdepth 0 \( ! -user 0 ! -user "${SUDO_UID:-$uid}" \
         -o -type d -perm /022 \( ! -perm -1000 -o -path "${file%/*}/." \) \) 2>/dev/null)
     [ -n "$foreign" ] || return 0
@@ -481,53 +586,85 @@ check_token_directory() {
     return 1
 }
 
+# may_access_token ["EPOCH TOKEN"]: true if this user can read $file, and with an argument also write it. Sets $existing
+# to the file, or else to its nearest parent that exists.
+may_access_token() {
+    existing=$file
+    until [ -e "${existing:-/}" ] || [ "$existing" = "${existing%/*}" ]; do
+        existing=${existing%/*}
+    done
+    existing=${existing:-/}
+    [ -r "$existing" ] || return
+    [ -z "$1" ] || [ -w "$existing" ]
+}
+
+# write_token DIRECTORY "EPOCH TOKEN": durably replaces the token in $file, if its epoch is older.
+write_token() (
+    umask 077
+    if [ ! -d "$1" ]; then
+        check_token_directory "$1" || exit
+        mkdir -p -- "$1" || exit
+    fi
+    check_token_directory "$1" || exit
+    if command -v flock >/dev/null; then
+        exec 8>"$file.lock" || exit
+        flock 8 || exit
+    fi
+    read_token "$file" || exit
+    [ "${output%% *}" -lt "${2%% *}" ] || exit 0
+    echo "$2" >"$file.new" || exit
+    sync -- "$file.new" || exit
+    mv -f -- "$file.new" "$file" || exit
+    sync -- "$1"
+)
+
 # update_token DIRECTORY NAME ["EPOCH TOKEN"]: reads the fencing token, or durably replaces an older token. Returns 13
 # if this user lacks permission, because an unreadable token must not be treated as missing.
 update_token() {
-    file=$1/$2 existing=$1/$2
-    until [ -e "${existing:-/}" ] || [ "$existing" = "${existing%/*}" ]; do existing=${existing%/*}; done
-    if [ ! -r "${existing:=/}" ] || { [ -n "$3" ] && [ ! -w "$existing" ]; }; then
-        [ "$uid" = 0 ] || { echo "$existing: Permission denied" >&2 && return 13; }
+    file=$1/$2
+    if [ "$uid" != 0 ] && ! may_access_token "$3"; then
+        echo "$existing: Permission denied" >&2
+        return 13
     fi
-    [ -n "$3" ] || {
+    if [ -z "$3" ]; then
         output='0 0'
         [ -e "$file" ] || return 0
         check_token_directory "$1" && read_token "$file"
         return
-    }
+    fi
     is_token "$3" || return 1
-    (
-        umask 077
-        if [ ! -d "$1" ]; then
-            check_token_directory "$1" && mkdir -p -- "$1" || exit 1
-        fi
-        check_token_directory "$1" || exit 1
-        ! command -v flock >/dev/null || { exec 8>"$file.lock" && flock 8; } || exit 1
-        read_token "$file" || exit 1
-        [ "${output%% *}" -lt "${3%% *}" ] || exit 0
-        echo "$3" >"$file.new" && sync -- "$file.new" && mv -f -- "$file.new" "$file" && sync -- "$1"
-    ) && read_token "$file" || return 1
+    write_token "$1" "$3" || return 1
+    read_token "$file" || return 1
     [ "$output" = "$3" ] || return 3
 }
 
 # ---- The fingerprint of the node's state, for the status cache ----------------------------------
 
-# Lists the started services as a part of the state of the units that they stop with: systemd shows such a member only
-# while it is loaded. Each service is asked about once; $units has the earlier answers.
+# Prints "unit=OWNER member SERVICE" for each started service that stops with another unit, because systemd shows such a
+# member only while it is loaded. systemd is queried once for each service; $units has the earlier answers.
 list_members() {
     started=$(ls /run/systemd/units)
-    known=$(printf '%s\n' "$started" | cat - "$units" | awk 'sub(/^invocation:/, "") { up[$0] } $2 == "member" && $3 in up')
+    known=$(printf '%s\n' "$started" | cat - "$units" | awk '
+        sub(/^invocation:/, "") { up[$0] }
+        $2 == "member" && $3 in up { print }')
     # shellcheck disable=SC2046  # a list
-    set -- $(printf '%s\n' "$known" "$started" | awk '{ known[$3] } sub(/^invocation:/, "") && /[.]service$/ && !($0 in known)')
+    set -- $(printf '%s\n' "$known" "$started" | awk '
+        { known[$3] }
+        sub(/^invocation:/, "") && /[.]service$/ && !($0 in known) { print }')
     printf '%s\n' "$known"
-    [ $# = 0 ] || systemctl show -p Id,PartOf,BindsTo,StopPropagatedFrom -- "$@" | sed 's/"//g; s/\\\\/\\/g; s/=/ /' |
-        awk '$1 == "Id" { print "asked member", id = $2; next } { for (i = 2; i <= NF; i++) print "unit=" $i, "member", id }'
+    [ $# -gt 0 ] || return 0
+    systemctl show -p Id,PartOf,BindsTo,StopPropagatedFrom -- "$@" | sed 's/"//g; s/\\\\/\\/g; s/=/ /' | awk '
+        $1 == "Id" { id = $2; print "asked member", id; next }
+        { for (i = 2; i <= NF; i++) print "unit=" $i, "member", id }'
 }
 
 # Lists the state of systemd's units in lines of "unit=NAME STATE". The line "systemd" changes with the unit files.
 list_units() {
     printf 'systemd '
-    { cat /proc/sys/kernel/random/boot_id; stat -c %y /run/systemd /etc/systemd/system/*.wants /[el]??/systemd/system; } | cksum
+    {
+        cat /proc/sys/kernel/random/boot_id
+        stat -c %y /run/systemd /etc/systemd/system/*.wants /etc/systemd/system /lib/systemd/system
+    } | cksum
     {
         ls -l /run/systemd/units
         printf '%s\n' /sys/fs/cgroup/*.slice/*.service /sys/fs/cgroup/*.slice/*.slice/*.service
@@ -538,18 +675,37 @@ list_units() {
     list_members
 }
 
-# Keeps the output of list_units in the file $units, and sets $generation to its number. It is renewed when systemd
-# starts or stops a unit (each has a link in units/), is reloaded or gets a unit enabled, and every five minutes.
+# The file $units expires when systemd starts or stops a unit (each has a link in units/), is reloaded or gets a unit
+# enabled, and after five minutes.
+# shellcheck disable=SC3013  # all three shells have -ot
+are_units_current() {
+    [ /run/systemd/units -ot "$units" ] || return
+    [ /run/systemd -ot "$units" ] || return
+    if [ /etc/systemd/system/multi-user.target.wants -nt "$units" ]; then
+        return 1
+    fi
+    read -r _ generation expiry <"$units" || return
+    [ "$now" -lt "$expiry" ]
+}
+
+# The file gets the time at which the listing began, so that a change during the listing makes it expire.
+write_units() {
+    true >"$units.$id.began" || return
+    { echo "units $id $((now + 300000))" && list_units; } >"$units.$id" || return
+    touch -r "$units.$id.began" "$units.$id" || return
+    mv -f "$units.$id" "$units"
+}
+
+# Keeps the output of list_units in the file $units, and sets $generation to its number.
 read_units() {
-    [ -d /run/systemd/units ] && find_record_directory || return
+    [ -d /run/systemd/units ] || return
+    find_record_directory || return
     units=$records/units
-    # shellcheck disable=SC3013  # all three shells have -ot
-    [ /run/systemd/units -ot "$units" ] && [ /run/systemd -ot "$units" ] &&
-        ! [ /etc/systemd/system/multi-user.target.wants -nt "$units" ] &&
-        read -r _ generation expiry <"$units" && [ "$now" -lt "$expiry" ] && return
+    if are_units_current; then
+        return 0
+    fi
     generation=$id
-    true >"$units.$id.began" && { echo "units $id $((now + 300000))" && list_units; } >"$units.$id" &&
-        touch -r "$units.$id.began" "$units.$id" && mv -f "$units.$id" "$units"
+    write_units
     set -- $?
     rm -f "$units.$id.began" "$units.$id"
     return "$1"
@@ -559,7 +715,9 @@ read_units() {
 read_listeners() {
     { read -r _ && read -r _ _ sockets _; } </proc/net/sockstat
     read -r _ _ sockets6 </proc/net/sockstat6
-    [ "$listed_for" != "$1 $sockets $sockets6" ] || return 0
+    if [ "$listed_for" = "$1 $sockets $sockets6" ]; then
+        return 0
+    fi
     listed_for=
     listeners=$(ss -Hltn) && listed_for="$1 $sockets $sockets6"
 }
@@ -568,7 +726,9 @@ read_listeners() {
 read_unit_lines() {
     read_units || return
     case $1 in *port=*) read_listeners "$generation" || return ;; esac
-    [ "$units_for" != "$1 $generation $listeners" ] || return 0
+    if [ "$units_for" = "$1 $generation $listeners" ]; then
+        return 0
+    fi
     units_for=
     unit_lines=$(printf '%s\n' "$1" "$listeners" | awk 'NR == 1 { count = split($0, word); next }
         $1 == "LISTEN" { sub(/.*:/, "port=", $4); $0 = $4 " listens" }
@@ -579,16 +739,28 @@ read_unit_lines() {
 
 # Sets $address_lines to the lines for the addresses among the words $1. Several are looked up only after a change.
 read_address_lines() {
-    case $1 in *ip=*ip=*) listing=$(ip -br address) || listing=$id ;; *) listing=$id ;; esac
-    [ "$addresses_for" != "$1 $listing" ] || return 0
+    case $1 in
+    *ip=*ip=*) listing=$(ip -br address) || listing=$id ;;
+    *) listing=$id ;;
+    esac
+    if [ "$addresses_for" = "$1 $listing" ]; then
+        return 0
+    fi
     addresses_for='' address_lines=''
     for word in $1; do
-        case $word in ip=*@*) address=${word#ip=} interface=${word#*@} ;; *) continue ;; esac
+        case $word in
+        ip=*@*) address=${word#ip=} interface=${word#*@} ;;
+        *) continue ;;
+        esac
         address=${address%%@*}
         case $address in '' | *[!0-9a-fA-F.:]*) return 1 ;; esac
         [ -n "$helpers" ] || start_address_helpers
         check_address_present
-        case $? in 0) output="yes $output" ;; 3) ;; *) return 1 ;; esac
+        case $? in
+        0) output="yes $output" ;;
+        3) ;;
+        *) return 1 ;;
+        esac
         address_lines="$address_lines$NL$word ${output:-no}"
     done
     addresses_for="$1 $listing"
@@ -618,7 +790,13 @@ has_files() {
 read_fingerprint() {
     read_address_lines "$1" || return
     output=$address_lines
-    case $1 in *systemd*) ! read_unit_lines "$1" || output=$output$NL$unit_lines ;; esac
+    case $1 in
+    *systemd*)
+        if read_unit_lines "$1"; then
+            output=$output$NL$unit_lines
+        fi
+        ;;
+    esac
     for word in $1; do
         case $word in
         pid=*) [ -e "/proc/${word#*=}" ] || output="$output$NL$word exited" ;;
@@ -652,15 +830,19 @@ run_builtin() {
 # GRANT may be newer than the watcher's grant, because the watcher is armed later. lua/scripts/watcher/common.sh
 # describes the files and the report.
 renew_lease() {
-    is_number "$1" && is_number "$2" || return
+    is_number "$1" || return
+    is_number "$2" || return
     state=/run/baton-watcher/${scope%@*} stamp=$2 output=none word=armed
     read -r held <"$state/grant" || return 0
     read -r renewed <"$state/share" || return
     read_clock
     clock=$((now / 10))
-    [ "$held" -gt "$1" ] || [ "$stamp" = 0 ] || [ "$stamp" -gt $clock ] ||
+    if ! [ "$held" -gt "$1" ] && [ "$stamp" != 0 ] && [ "$stamp" -le $clock ]; then
         echo "$stamp" >"$state/controller" || return
-    [ ! -e "$state/stopping" ] || word=stopping
+    fi
+    if [ -e "$state/stopping" ]; then
+        word=stopping
+    fi
     output="$word $held $clock $(((clock - renewed) / 100))"
 }
 
@@ -681,7 +863,8 @@ read_header() {
     length=$((1$length - 100000000 - ${#header}))
     # The limit on operation numbers rises faster than real numbers do, so any accepted number can later be exceeded.
     read_clock
-    [ ${#id} = 18 ] && [ "$operation" -le $((100000000000000000 + 1000 * now)) ] || return
+    [ "$operation" -le $((100000000000000000 + 1000 * now)) ] || return
+    [ ${#id} = 18 ] || return
     mark="#baton:$id " status=exited code=0 newest=0 output='' record='' survivors=''
 }
 
@@ -691,8 +874,11 @@ read_fields() {
     fields='' line=''
     if [ "$length" -gt 2000 ] && [ "$input_length" = 0 ]; then
         fields=$(head -c "$length")
-        [ ${#fields} = $((length - 1)) ] && case $fields in *"${NL}end") ;; *) false ;; esac
-        return
+        [ ${#fields} = $((length - 1)) ] || return
+        case $fields in
+        *"${NL}end") return 0 ;;
+        *) return 1 ;;
+        esac
     fi
     while [ "$line" != end ]; do
         IFS= read -r line || return
@@ -702,16 +888,27 @@ read_fields() {
 
 # Reads one request and sends the response. Fails at EOF; a truncated request never runs.
 serve_request() {
-    read_header && read_fields || return
+    read_header || return
+    read_fields || return
     variables=0 as_root=0 input='' key=none value='' part='' IFS=$NL
     set -f
     for line in $fields; do
         # A long value is collected in parts, because each assignment copies all of it.
-        case $line in +*) part=$part$NL${line#+} && [ ${#part} -lt 600 ] && continue ;; esac
+        case $line in
+        +*)
+            part=$part$NL${line#+}
+            if [ ${#part} -ge 600 ]; then
+                value=$value$part part=''
+            fi
+            continue
+            ;;
+        esac
         value=$value$part part=''
-        case $line in +*) continue ;; esac
         case $key in
-        env | secret) variables=$((variables + 1)) && set -- "$value" "$@" ;;
+        env | secret)
+            variables=$((variables + 1))
+            set -- "$value" "$@"
+            ;;
         arg | token) set -- "$@" "$value" ;;
         user) as_root=1 ;;
         none) [ -z "$value" ] || return ;;
@@ -733,15 +930,17 @@ serve_request() {
 }
 
 dispatch_request() {
-    [ "$verb" != run ] || {
+    if [ "$verb" = run ]; then
         case $changes:$variables:$1 in
         0:1:BATON_TIMEOUT_MESSAGE=*) run_unsupervised "$@" ;;
         0:0:baton:renew) renew_lease "$2" "$3" || code=1 ;;
         *) run_command "$@" ;;
         esac
         return
-    }
-    [ "$verb" != address ] || [ -n "$helpers" ] || start_address_helpers
+    fi
+    if [ "$verb" = address ] && [ -z "$helpers" ]; then
+        start_address_helpers
+    fi
     printf '%serr\n' "$mark"
     case $verb in
     address) manage_address "$@" ;;
@@ -770,19 +969,28 @@ main() {
     unset LANGUAGE LC_ALL LC_COLLATE LC_CTYPE LC_MESSAGES LC_NUMERIC LC_TIME
     export LANG=C PATH="$PATH:/usr/sbin:/sbin"
     listed_for='' listeners='' units_for='' addresses_for='' as_login='' helpers='' ip_pid=''
-    [ "$1" != baton-node ] || shift
+    if [ "$1" = baton-node ]; then
+        shift
+    fi
     for tool in awk base64 cat grep head id setsid sleep tail xargs; do
-        command -v $tool >/dev/null || { echo "$tool is not installed" >&2 && exit 127; }
+        if ! command -v $tool >/dev/null; then
+            echo "$tool is not installed" >&2
+            exit 127
+        fi
     done
     uid=$(id -u) setsid=$(command -v setsid) perl=$(command -v perl)
-    [ "$1" != sudo ] || export SSH_CONNECTION="$2"
-    [ "$1" != sudo ] || [ "$SUDO_UID" = 0 ] || prepare_login_user
+    if [ "$1" = sudo ]; then
+        export SSH_CONNECTION="$2"
+        [ "$SUDO_UID" = 0 ] || prepare_login_user
+    fi
     identify_process
     session=$process
     mark="#baton"":0 " status=exited code=$PROTOCOL newest=0 output='' survivors=''
     send_response
     exec 2>/dev/null
-    while serve_request; do :; done
+    while serve_request; do
+        :
+    done
     exit 0
 }
 

@@ -6,12 +6,34 @@
 my ($term_at, $grace) = splice @ARGV, 0, 2;
 $0 = "baton-reaper";
 
-sub read_file { open my $file, "<", $_[0] or return ""; sysread $file, my $text, $_[1]; $text }
-sub signal_children { kill $_[0], map { (-$_, $_) } split " ", read_file("/proc/$$/task/$$/children", 65536) }
+sub read_file {
+    my ($path, $size) = @_;
+    open my $file, "<", $path or return "";
+    sysread $file, my $text, $size;
+    return $text;
+}
+
+# Sends a signal to each child and to its process group.
+sub signal_children {
+    my ($signal) = @_;
+    my @children = split " ", read_file("/proc/$$/task/$$/children", 65536);
+    kill $signal, -$_, $_ for @children;
+}
 
 # System call numbers of prctl and setsid, keyed by the e_machine of the perl binary (elf(5)).
-my %calls = (62 => [157, 112], 21 => [171, 66], map({ $_ => [167, 157] } 183, 243, 258), map { $_ => [172, 66] } 3, 22, 40);
-my ($prctl, $setsid) = @{$calls{unpack "x18 S", read_file($^X, 20)} or exec "setsid", @ARGV};
+my %calls = (
+    3   => [172, 66],  # i386
+    21  => [171, 66],  # ppc64
+    22  => [172, 66],  # s390
+    40  => [172, 66],  # arm
+    62  => [157, 112], # x86-64
+    183 => [167, 157], # arm64
+    243 => [167, 157], # riscv
+    258 => [167, 157], # loongarch
+);
+my $machine = unpack "x18 S", read_file($^X, 20);
+exec "setsid", @ARGV if !$calls{$machine};
+my ($prctl, $setsid) = @{$calls{$machine}};
 # PR_SET_CHILD_SUBREAPER
 syscall $prctl, 36, 1, 0, 0, 0;
 
@@ -28,7 +50,9 @@ if (!$command) {
 # Reaps exited children, and returns whether any child remains. The waitpid option is WNOHANG.
 sub reap_children {
     my $pid;
-    while (($pid = waitpid -1, 1) > 0) { $status //= $? if $pid == $command }
+    while (($pid = waitpid -1, 1) > 0) {
+        $status //= $? if $pid == $command;
+    }
     return $pid == 0;
 }
 
@@ -40,7 +64,11 @@ exit 0 if $status == 0;
 $SIG{CHLD} = "DEFAULT";
 signal_children("TERM");
 for (my $waited = 0; reap_children() && $waited < $grace + 200; $waited += 2) {
-    kill("KILL", -$command), signal_children("KILL") if $waited >= $grace / 4;
+    if ($waited >= $grace / 4) {
+        kill "KILL", -$command;
+        signal_children("KILL");
+    }
     select undef, undef, undef, 0.002;
 }
-exit($status & 127 ? 128 + ($status & 127) : $status >> 8);
+my $signal = $status & 127;
+exit($signal ? 128 + $signal : $status >> 8);

@@ -9,9 +9,15 @@ own_home=/var/lib/$own_account
 own_rule=/etc/sudoers.d/$own_account
 
 edit_keys() { # SCRIPT LINE USER
-    set -- "$3" sh -ec 'cd "$1"; umask 077; keys=.ssh/authorized_keys line=$2 key=$3;'"$1" sh \
-        "$(getent passwd "$3" | cut -d : -f 6)" "$2" "$(echo "$2" | sed 's/^restrict[^ ]* //' | cut -d ' ' -f 2)"
-    if [ "$1" = "$(id -un)" ]; then shift && "$@"; else user=$1 && shift && runuser -u "$user" -- "$@"; fi
+    key_user=$3
+    key_home=$(getent passwd "$key_user" | cut -d : -f 6)
+    bare_key=$(echo "$2" | sed 's/^restrict[^ ]* //' | cut -d ' ' -f 2)
+    set -- sh -ec 'cd "$1"; umask 077; keys=.ssh/authorized_keys line=$2 key=$3;'"$1" sh "$key_home" "$2" "$bare_key"
+    if [ "$key_user" = "$(id -un)" ]; then
+        "$@"
+    else
+        runuser -u "$key_user" -- "$@"
+    fi
 }
 
 # No password matches "*". With the default "!", an sshd without PAM would also refuse the key.

@@ -208,22 +208,36 @@ print_service_facts() {
     done
 }
 
-list_drbd_resources() { [ ! -e /proc/drbd ] || drbdadm sh-resources; }
+list_drbd_resources() {
+    if [ -e /proc/drbd ]; then
+        drbdadm sh-resources
+    fi
+}
 
 # Prints "disk DEVICE" for DRBD devices, logical volumes with a system ID, and file systems that are not in /etc/fstab.
 list_candidate_disks() {
-    for resource in $(list_drbd_resources); do drbdadm sh-dev "$resource"; done | sed 's/^/disk /'
+    for resource in $(list_drbd_resources); do
+        drbdadm sh-dev "$resource"
+    done | sed 's/^/disk /'
     lvs --foreign --noheadings -o lv_path -S 'vg_systemid!=""' | sed 's/^ */disk /; s/ *$//'
     lsblk -rno UUID,FSTYPE,TYPE | while read -r uuid type kind; do
-        case $type:$kind in ext[34]:lvm | xfs:lvm) ;; ext[34]:* | xfs:*)
-            findmnt --fstab --evaluate --source "UUID=$uuid" >/dev/null || echo "disk /dev/disk/by-uuid/$uuid" ;;
+        if [ "$kind" = lvm ]; then
+            continue
+        fi
+        case $type in
+        ext3 | ext4 | xfs)
+            findmnt --fstab --evaluate --source "UUID=$uuid" >/dev/null || echo "disk /dev/disk/by-uuid/$uuid"
+            ;;
         esac
     done
 }
 
 # Reports the host name, mounts, disks and addresses.
 print_server_facts() {
-    command -v systemctl >/dev/null || { echo 'the server has no systemd' >&2; exit 1; }
+    if ! command -v systemctl >/dev/null; then
+        echo 'the server has no systemd' >&2
+        exit 1
+    fi
     echo "name $(uname -n | cut -d. -f1)"
     systemd-detect-virt --quiet --container || systemd-detect-virt --vm | sed '/^none$/d; s/^/hypervisor /'
     findmnt -rn -o TARGET -t nfs,nfs4,cifs,smb3,ceph,fuse.glusterfs,gfs2,ocfs2 | sed 's/^/mount /'
@@ -281,13 +295,22 @@ print_address_use() {
     case $? in
     0) ;;
     3) echo 'answers yes' ;;
-    *) ! ping -c 1 -W 2 "$1" >/dev/null 2>&1 || echo 'answers yes' ;;
+    *)
+        if ping -c 1 -W 2 "$1" >/dev/null 2>&1; then
+            echo 'answers yes'
+        fi
+        ;;
     esac
 }
 
 print_mount_state() {
-    [ -d "$1" ] || { echo "$1 is not a directory" >&2; exit 1; }
-    ! mountpoint -q "$1" || echo 'mounted yes'
+    if [ ! -d "$1" ]; then
+        echo "$1 is not a directory" >&2
+        exit 1
+    fi
+    if mountpoint -q "$1"; then
+        echo 'mounted yes'
+    fi
 }
 
 # Reports facts about a disk. Its identity is equal on all servers if they share the disk, or have clones without a
@@ -303,11 +326,19 @@ print_disk_facts() {
     if [ "$readable" != "$1" ]; then
         :
     elif volume=$(lvs --foreign --noheadings -o vg_name,lv_uuid,vg_systemid "$1" 2>/dev/null) && [ -n "$volume" ]; then
-        echo "$volume" | awk '{ print "volume-group", $1; print "identity", $2; print "system-id", $3 == "" ? "no" : "yes" }'
-        [ ! -b "$1" ] || echo 'in-use yes'
+        echo "$volume" | awk '{
+            print "volume-group", $1
+            print "identity", $2
+            print "system-id", $3 == "" ? "no" : "yes"
+        }'
+        if [ -b "$1" ]; then
+            echo 'in-use yes'
+        fi
     else
         serial=$(lsblk -nrso WWN,SERIAL "$1" 2>/dev/null | sort -u | xargs)
-        ! uuid=$(blkid -p -u filesystem -o value -s UUID "$1") || echo "identity $uuid $serial"
+        if uuid=$(blkid -p -u filesystem -o value -s UUID "$1"); then
+            echo "identity $uuid $serial"
+        fi
         [ -z "$serial" ] || echo "serial $serial"
     fi
     blkid -p -u filesystem -o value -s TYPE "$readable" 2>/dev/null | sed 's/^/fstype /'
@@ -325,7 +356,9 @@ test_self_fencing() {
 
 # control_unit VERB "UNIT…"
 control_unit() {
-    [ "$1" != stop ] || { read_service "$2" && set -- stop "$2 $present"; }
+    if [ "$1" = stop ] && read_service "$2"; then
+        set -- stop "$2 $present"
+    fi
     systemctl "$1" -- $2
 }
 

@@ -24,7 +24,9 @@ restore_link() { (umask 022 && mkdir -p "${1%/*}") && ln -sfn -- "$2" "$1"; }
 # The opposite verb is no undo: `disable` also deletes links that somebody has made by hand, and `enable` would give a
 # permanent link to a unit that only a generator had enabled.
 print_link_undo() { # BEFORE AFTER
-    [ "$1" != "$2" ] || return 0
+    if [ "$1" = "$2" ]; then
+        return 0
+    fi
     print_undo systemctl daemon-reload
     subtract_lines "$1" "$2" | while read -r link target; do
         [ -z "$target" ] || print_undo restore_link "$link" "$target"
