@@ -59,7 +59,11 @@ function Register-Operation {
 
 function Get-TimeLeft {
     $left = $request.Deadline - (Get-UptimeMs)
-    if ($left -gt 0) { [int]$left } else { 0 }
+    if ($left -gt 0) {
+        [int]$left
+    } else {
+        0
+    }
 }
 
 # Returns true if the self-fencing watcher has stopped the group since this request was sent, or if the controller has
@@ -77,7 +81,9 @@ function Approve-Request {
         try { Register-Operation } catch { }
     }
     if ($request.Changes -and $request.Starts) {
-        try { if (Test-SelfFenced) { $request.Status = 'late' } } catch { }
+        try {
+            if (Test-SelfFenced) { $request.Status = 'late' }
+        } catch { }
     }
     $latest = (Get-UptimeMs) + $request.Timeout
     if ($latest -lt $request.Deadline) { $request.Deadline = $latest }
@@ -95,7 +101,9 @@ function Approve-Request {
 # account of the file server first.
 function Connect-Share {
     if (-not $request.User) {
-        try { $null = [IO.File]::GetAttributes($request.Share) } catch {
+        try {
+            $null = [IO.File]::GetAttributes($request.Share)
+        } catch {
             $number = $_.Exception.GetBaseException().HResult -band 65535
             if (@(5, 1326) -contains $number) { $request.Status = 'share-denied' }
         }
@@ -154,7 +162,9 @@ $scriptRunner = {
 $warmUp = {
     $ProgressPreference = 'SilentlyContinue'
     $modules = 'Management', 'Utility', 'Diagnostics', 'LocalAccounts' | ForEach-Object { "Microsoft.PowerShell.$_" }
-    foreach ($name in $modules + 'WebAdministration', 'ScheduledTasks', 'Hyper-V') { try { Import-Module $name } catch { } }
+    foreach ($name in $modules + 'WebAdministration', 'ScheduledTasks', 'Hyper-V') {
+        try { Import-Module $name } catch { }
+    }
     try { $null = Get-CimInstance -ClassName Win32_Service -Filter "Name='WinRM'" } catch { }
     try { $null = Get-NetTCPConnection -State Listen } catch { }
     try { $null = Get-WebAppPoolState -Name DefaultAppPool } catch { }
@@ -173,7 +183,9 @@ function Invoke-Script {
     $job.Commands.Clear()
     $job.Streams.ClearStreams()
     $null = $job.AddScript($scriptRunner.ToString(), $true).AddArgument($request.Script).AddArgument($request.Login)
-    try { $null = $job.Invoke($null, $jobSettings) } catch {
+    try {
+        $null = $job.Invoke($null, $jobSettings)
+    } catch {
         $reason = $_.Exception.GetBaseException()
         if ($reason -isnot [Management.Automation.ExitException]) { throw }
         $request.Code = [int]$reason.Argument
@@ -211,7 +223,11 @@ function Invoke-RunRequest {
             if (-not $saved.ContainsKey($name)) { $saved[$name] = [Environment]::GetEnvironmentVariable($name) }
             [Environment]::SetEnvironmentVariable($name, $assignment.Substring($name.Length + 1))
         }
-        if ($request.Line) { Invoke-Program } else { Invoke-Script }
+        if ($request.Line) {
+            Invoke-Program
+        } else {
+            Invoke-Script
+        }
     } finally {
         foreach ($name in $saved.Keys) { [Environment]::SetEnvironmentVariable($name, $saved[$name]) }
     }
@@ -223,7 +239,9 @@ function Invoke-RunRequest {
 function Lock-File($path) {
     $attempts = 0
     while ($true) {
-        try { return [IO.File]::Open($path, 'OpenOrCreate', 'ReadWrite', 'None') } catch {
+        try {
+            return [IO.File]::Open($path, 'OpenOrCreate', 'ReadWrite', 'None')
+        } catch {
             $attempts += 1
             if ($attempts -gt 20) { throw }
             Start-Sleep -Milliseconds 100
@@ -278,7 +296,8 @@ function Update-Token($directory, $name, $token) {
         $found = Read-Token $path
         if (-not $token) { return $found }
         $isNewer = ([int64]$token.Split(' ')[0]) -gt ([int64]$found.Split(' ')[0])
-        if ($isNewer -or (($found -ceq $token) -and (-not [IO.File]::Exists($path)))) {
+        $isUnfinished = ($found -ceq $token) -and (-not [IO.File]::Exists($path))
+        if ($isNewer -or $isUnfinished) {
             Write-Token $path $token
             return $token
         }

@@ -1,6 +1,7 @@
 # Runs on a Hyper-V host. The verb is status, off or on. status exits with 3 only if the virtual machine is Off:
 # one that is saved or paused could resume and write.
-$verb = $args[0]; $name = $args[1]
+$verb = $args[0]
+$name = $args[1]
 
 # The module caches states in this PowerShell, which stays for later requests.
 Disable-VMEventing -Force

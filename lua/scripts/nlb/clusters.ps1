@@ -22,7 +22,8 @@ function Get-ClusterInstance($cluster, $class) {
 # are not dedicated to this computer. PrefixOrigin is 1 for Manual.
 function Get-ClusterAddress($cluster) {
     $shared = Get-ClusterInstance $cluster ClusterSetting
-    $primary = $shared.ClusterIPAddress; $prefix = 64
+    $primary = $shared.ClusterIPAddress
+    $prefix = 64
     if ($null -eq $primary) { throw 'Windows reports no ClusterIPAddress of an NLB cluster' }
     if (-not $primary.Contains(':')) {
         if ($null -eq $shared.ClusterNetworkMask) { throw 'Windows reports no ClusterNetworkMask of an NLB cluster' }

@@ -4,7 +4,8 @@ $below = '\' + $args[1] + '\?*'
 $others = [IO.Path]::Combine($share, '.baton-others')
 if (-not [IO.File]::Exists($others)) { exit 0 }
 foreach ($path in [IO.File]::ReadAllLines($others)) {
-    if ($path -like $below -and ([IO.File]::Exists("$share$path") -or [IO.Directory]::Exists("$share$path"))) {
+    if ($path -notlike $below) { continue }
+    if ([IO.File]::Exists("$share$path") -or [IO.Directory]::Exists("$share$path")) {
         Write-Output $path
         exit 3
     }

@@ -7,4 +7,6 @@ try {
     $answer = ''
     while ($answer.Length -lt [int]$args[2]) { $answer += [char]$client.GetStream().ReadByte() }
     if (-not $answer.StartsWith($args[3])) { exit 1 }
-} finally { $client.Close() }
+} finally {
+    $client.Close()
+}

@@ -4,9 +4,11 @@ $found = @(Get-NetTCPConnection -State Listen | Where-Object { $_.LocalPort -eq 
 if (-not $found) { return 'stopped: nobody listens' }
 $id = $found[0].OwningProcess
 $owners = @(Get-CimInstance -ClassName Win32_Service -Filter "ProcessId=$id")
-if ($id -eq 4) { 'running: pid 4 (HTTP.sys or another driver)' }
-elseif ($owners) { "running: service:$($owners[0].Name)" }
-else {
+if ($id -eq 4) {
+    'running: pid 4 (HTTP.sys or another driver)'
+} elseif ($owners) {
+    "running: service:$($owners[0].Name)"
+} else {
     $process = Get-CimInstance -ClassName Win32_Process -Filter "ProcessId=$id"
     "running: pid $id ($($process.Name))"
 }

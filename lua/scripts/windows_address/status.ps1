@@ -3,8 +3,14 @@
 # Follows find.ps1.
 if (-not $found) { return "stopped: $ip is absent" }
 $state = [int]$found[0].AddressState
-if ($found[0].InterfaceAlias -ne $interface) { "failed: $ip is on $($found[0].InterfaceAlias), not on $interface" }
-elseif ($state -ge 3) { "running: $ip is up" }
-elseif ($state -eq 1) { "starting job: Windows checks that no other machine has $ip" }
-elseif ($state -eq 2) { "failed: another machine has $ip" }
-else { "failed: $ip is invalid" }
+if ($found[0].InterfaceAlias -ne $interface) {
+    "failed: $ip is on $($found[0].InterfaceAlias), not on $interface"
+} elseif ($state -ge 3) {
+    "running: $ip is up"
+} elseif ($state -eq 1) {
+    "starting job: Windows checks that no other machine has $ip"
+} elseif ($state -eq 2) {
+    "failed: another machine has $ip"
+} else {
+    "failed: $ip is invalid"
+}

@@ -14,19 +14,29 @@ function Invoke-Line($BatonLine) {
             $PSDefaultParameterValues = @{ '*:ErrorAction' = 'Stop' }
             try {
                 & ([ScriptBlock]::Create($BatonLine)) 2>&1 | ForEach-Object {
-                    if ($_ -isnot [Management.Automation.ErrorRecord]) { $BatonOutput.Add($_) }
-                    elseif ($_.FullyQualifiedErrorId -like 'NativeCommandError*') { $BatonOutput.Add($_.Exception.Message) }
-                    else { throw $_ }
+                    if ($_ -isnot [Management.Automation.ErrorRecord]) {
+                        $BatonOutput.Add($_)
+                    } elseif ($_.FullyQualifiedErrorId -like 'NativeCommandError*') {
+                        $BatonOutput.Add($_.Exception.Message)
+                    } else {
+                        throw $_
+                    }
                 }
-            } catch { throw }
+            } catch {
+                throw
+            }
         }.ToString(), $true).AddArgument($BatonLine).AddArgument($batonOutput).Invoke($null, $batonSettings)
         $code = $global:LASTEXITCODE
         $last = $batonOutput | Select-Object -Last 1
         if ($code -eq 0 -and $last -is [bool] -and -not $last) { $code = 3 }
     } catch {
         $reason = $_.Exception.GetBaseException()
-        if ($reason -is [Management.Automation.ExitException]) { $code = [int]$reason.Argument }
-        else { $code = 1; $batonOutput.Add($reason.Message) }
+        if ($reason -is [Management.Automation.ExitException]) {
+            $code = [int]$reason.Argument
+        } else {
+            $code = 1
+            $batonOutput.Add($reason.Message)
+        }
     } finally {
         $batonShell.Dispose()
     }

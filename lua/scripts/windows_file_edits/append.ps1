@@ -4,4 +4,6 @@ $stream = [IO.File]::OpenWrite($args[0])
 try {
     $stream.Position = $stream.Length
     $stream.Write($bytes, 0, $bytes.Length)
-} finally { $stream.Close() }
+} finally {
+    $stream.Close()
+}

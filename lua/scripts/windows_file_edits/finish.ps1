@@ -13,31 +13,39 @@ if ((Get-FileHash -LiteralPath $new -Algorithm SHA256).Hash -ne $sum) {
 }
 $stream = [IO.File]::Open($new, 'Open', 'ReadWrite', 'None')
 try { $stream.Flush($true) } finally { $stream.Close() }
-$is_there = $true
+$exists = $true
 try {
     if (([int][IO.File]::GetAttributes($path) -band 1) -ne 0) { throw 'the file is read-only' }
-} catch [IO.FileNotFoundException] { $is_there = $false }
-if (-not $is_there) {
+} catch [IO.FileNotFoundException] {
+    $exists = $false
+}
+if (-not $exists) {
     if ($old -ne '') { throw 'the file was removed by another program' }
     [IO.File]::Open($none, 'OpenOrCreate', 'Write', 'None').Close()
     [IO.File]::Move($new, $path)
     exit 0
 }
-$is = (Get-FileHash -LiteralPath $path -Algorithm SHA256).Hash
-if ($old -ne '' -and $is -ne $old) { throw 'the file was changed by another program' }
+$current = (Get-FileHash -LiteralPath $path -Algorithm SHA256).Hash
+if ($old -ne '' -and $current -ne $old) { throw 'the file was changed by another program' }
 $aside = $new + '-old'
 $keep = $backup
 if ($backup -eq '') { $keep = $aside }
 $n = 1
 while ([IO.File]::Exists($keep)) {
-    if ((Get-FileHash -LiteralPath $keep -Algorithm SHA256).Hash -eq $is) { $keep = $aside } else {
+    if ((Get-FileHash -LiteralPath $keep -Algorithm SHA256).Hash -eq $current) {
+        $keep = $aside
+    } else {
         $n += 1
         $keep = "$backup-$n"
     }
 }
-try { [IO.File]::Replace($new, $path, $keep) } catch {
+try {
+    [IO.File]::Replace($new, $path, $keep)
+} catch {
     if ([IO.File]::Exists($path)) { [IO.File]::Move($path, $keep) }
-    try { [IO.File]::Move($new, $path) } catch {
+    try {
+        [IO.File]::Move($new, $path)
+    } catch {
         [IO.File]::Move($keep, $path)
         throw
     }

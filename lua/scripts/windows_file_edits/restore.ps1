@@ -2,18 +2,22 @@
 $path = $args[0]
 $backup = $args[1]
 $none = $args[2]
-$was = ''
+$found = ''
 foreach ($one in @($backup, $none)) {
-    try { [IO.File]::GetAttributes($one) | Out-Null; if ($was -eq '') { $was = $one } }
-    catch [IO.FileNotFoundException], [IO.DirectoryNotFoundException] { }
+    try {
+        [IO.File]::GetAttributes($one) | Out-Null
+        if ($found -eq '') { $found = $one }
+    } catch [IO.FileNotFoundException], [IO.DirectoryNotFoundException] { }
 }
-if ($was -eq '') { exit 3 }
-if ($was -eq $none) {
+if ($found -eq '') { exit 3 }
+if ($found -eq $none) {
     [IO.File]::Delete($path)
     [IO.File]::Delete($none)
     exit 0
 }
-try { [IO.File]::Replace($backup, $path, [NullString]::Value) } catch {
+try {
+    [IO.File]::Replace($backup, $path, [NullString]::Value)
+} catch {
     if ([IO.File]::Exists($path)) { [IO.File]::Delete($path) }
     [IO.File]::Move($backup, $path)
 }

@@ -39,6 +39,14 @@ foreach ($id in $listeners | ForEach-Object { $_.OwningProcess } | Select-Object
     $process = Get-CimInstance -ClassName Win32_Process -Filter "ProcessId=$id"
     $detail = "pid $id ($($process.Name))"
     if ($ownIds -contains $id) { return "running own: $detail" }
-    if (Test-Other $process) { $other = $detail } else { $unknown = $detail }
+    if (Test-Other $process) {
+        $other = $detail
+    } else {
+        $unknown = $detail
+    }
 }
-if ($unknown) { "running: $unknown" } elseif ($other) { "running other: $other" }
+if ($unknown) {
+    "running: $unknown"
+} elseif ($other) {
+    "running other: $other"
+}

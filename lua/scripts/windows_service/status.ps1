@@ -74,7 +74,11 @@ if ($service.State -eq 'Running') {
         $state = 'stopped'
         if ($exitError) { $detail = "Stopped with $exitError" }
     }
-    if ($exitError -or $willRestart) { $fields = ' crashed' } else { $fields = ' stopped_by_job' }
+    if ($exitError -or $willRestart) {
+        $fields = ' crashed'
+    } else {
+        $fields = ' stopped_by_job'
+    }
     if (Test-Installation) { $fields += ' package_lock' }
 }
 if (@('starting', 'stopping') -contains $state) { $fields = ' job' }

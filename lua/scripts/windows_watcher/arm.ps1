@@ -1,7 +1,11 @@
 # Starts the watcher as a scheduled task, so that it outlives this login. The stop list is on standard input.
 # A trial grant has 16 digits. Its watcher is removed as soon as the share has renewed the lease once.
 # Follows common.ps1.
-$grant = $args[1]; $share = $args[2]; $directory = $args[3]; $lease = $args[4]; $watchdog = $args[5]
+$grant = $args[1]
+$share = $args[2]
+$directory = $args[3]
+$lease = $args[4]
+$watchdog = $args[5]
 $end = (Get-UptimeMs) + 1000 * [int]$args[6]
 $watcherScript = $args[7]
 $stopList = [Console]::In.ReadToEnd()

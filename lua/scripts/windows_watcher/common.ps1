@@ -10,7 +10,11 @@ function Write-State($name, $value) {
     $key = [Microsoft.Win32.Registry]::LocalMachine.OpenSubKey($keyName, $true)
     if (-not $key) { return }
     try {
-        if ("$value") { $key.SetValue($name, "$value") } else { $key.DeleteValue($name, $false) }
+        if ("$value") {
+            $key.SetValue($name, "$value")
+        } else {
+            $key.DeleteValue($name, $false)
+        }
     } finally {
         $key.Close()
     }
@@ -48,7 +52,11 @@ function Stop-Watcher {
     foreach ($name in 'grant', 'password') { Write-State $name '' }
     $process = Find-Process (Read-State 'watcher')
     if ($process) {
-        try { $process.Kill() } catch { if (-not $process.HasExited) { throw } }
+        try {
+            $process.Kill()
+        } catch {
+            if (-not $process.HasExited) { throw }
+        }
     }
     foreach ($name in 'watcher', 'revoked', 'error', 'stopping') { Write-State $name '' }
 }

@@ -3,6 +3,10 @@
 $grant = [int64]$args[1]
 Invoke-Locked {
     $held = Get-Grant
-    if ((-not $held) -or (([int64]$held -le $grant) -and (-not (Read-State 'stopping')))) { Remove-Watcher }
+    if (-not $held) {
+        Remove-Watcher
+    } elseif (([int64]$held -le $grant) -and (-not (Read-State 'stopping'))) {
+        Remove-Watcher
+    }
 }
 Write-Report

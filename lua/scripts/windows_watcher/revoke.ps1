@@ -1,12 +1,19 @@
 # Revokes another node's grants on the share. The arguments are "revoke" or "confirm", that node's directory, the number
 # of this attempt, which is above all grants, and the grants that the node may hold, without separators.
-$verb = $args[0]; $directory = $args[1]; $attempt = $args[2]
+$verb = $args[0]
+$directory = $args[1]
+$attempt = $args[2]
 $grants = @([regex]::Matches($args[3], ".{$($attempt.Length)}") | ForEach-Object { $_.Value })
 
 # Tests that a directory exists by creating a file in it. The SMB client would answer a plain test from its cache.
 function Test-OnServer($path) {
     $file = [IO.Path]::Combine($path, "$([Guid]::NewGuid())")
-    try { [IO.File]::Create($file, 1, [IO.FileOptions]::DeleteOnClose).Dispose(); $true } catch { $false }
+    try {
+        [IO.File]::Create($file, 1, [IO.FileOptions]::DeleteOnClose).Dispose()
+        $true
+    } catch {
+        $false
+    }
 }
 
 # Replaces the directory `alive` by a file, the tombstone; retries because the watcher may be creating directories in
@@ -18,7 +25,12 @@ function Revoke-Grant($path) {
         try { [IO.Directory]::Delete($alive, $true) } catch { }
         try {
             $file = [IO.File]::Open($alive, 'OpenOrCreate', 'Write', 'ReadWrite')
-            try { $file.WriteByte(10); $file.Flush($true) } finally { $file.Dispose() }
+            try {
+                $file.WriteByte(10)
+                $file.Flush($true)
+            } finally {
+                $file.Dispose()
+            }
             break
         } catch {
             if ($try -eq 20) { throw }

@@ -33,7 +33,9 @@ function Start-Renewal {
             $asked = Get-UptimeMs
             $null = [IO.Directory]::CreateDirectory($new)
             Write-State 'share' $asked
-            if ($last) { try { [IO.Directory]::Delete($last) } catch { } }
+            if ($last) {
+                try { [IO.Directory]::Delete($last) } catch { }
+            }
             $last = $new
         } catch {
             Write-State 'error' ($_.Exception.GetBaseException().Message)

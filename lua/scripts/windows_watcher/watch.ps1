@@ -17,9 +17,12 @@ function Start-Script($job, $phase, $script) {
 }
 
 function Step-Job($job) {
-    if ($job.IsDone -or ($job.Call -and (-not $job.Call.IsCompleted))) { return }
+    $isBusy = $job.Call -and (-not $job.Call.IsCompleted)
+    if ($job.IsDone -or $isBusy) { return }
     $output = ''
-    try { if ($job.Call) { $output = "$($job.Shell.EndInvoke($job.Call) | Select-Object -Last 1)" } } catch { }
+    try {
+        if ($job.Call) { $output = "$($job.Shell.EndInvoke($job.Call) | Select-Object -Last 1)" }
+    } catch { }
     if ($job.Phase -eq 'action') {
         Start-Script $job 'status' $job.Status
     } elseif (($job.Phase -eq 'status') -and ($output -match '^stopped')) {
@@ -57,7 +60,9 @@ function Block-Start {
     foreach ($scope in $operations.GetSubKeyNames() -like "$watcherName@*") {
         foreach ($entry in $operations.OpenSubKey($scope).GetValueNames() -notlike '* 0 0') {
             $session = Find-Process $entry.Substring($entry.IndexOf(' ') + 1)
-            if ($session) { try { $session.Kill() } catch { } }
+            if ($session) {
+                try { $session.Kill() } catch { }
+            }
         }
     }
 }
@@ -105,18 +110,25 @@ function Watch-Lease {
         if (($held.Length -eq 16) -and ($now -gt $began + 60000)) { return }  # a trial that was abandoned
         Send-Heartbeat
         try { Update-StopList } catch { }
-        try { if ((-not $renewal) -or $renewal.HasExited) { $renewal = Start-RenewalProcess } } catch { }
+        try {
+            if ((-not $renewal) -or $renewal.HasExited) { $renewal = Start-RenewalProcess }
+        } catch { }
         Start-Sleep -Milliseconds 200
     }
 }
 
-if ($args -contains 'share') { Start-Renewal; exit 0 }
+if ($args -contains 'share') {
+    Start-Renewal
+    exit 0
+}
 if ((-not (Read-State 'grant')) -or (Find-Process (Read-State 'watcher'))) { exit 0 }
 Update-StopList
 Write-State 'watcher' "$PID $([Diagnostics.Process]::GetCurrentProcess().StartTime.ToFileTime())"
 $reason = Watch-Lease
 foreach ($name in 'password', 'grant') { Write-State $name '' }
 if ($reason) {
-    try { [Diagnostics.EventLog]::WriteEntry('Application', "Baton has stopped ${watcherName}: $reason", 'Warning') } catch { }
+    try {
+        [Diagnostics.EventLog]::WriteEntry('Application', "Baton has stopped ${watcherName}: $reason", 'Warning')
+    } catch { }
 }
 [Environment]::Exit(0)  # A runspace may still hang.

@@ -17,8 +17,20 @@ function Get-TimeMs { [int64](1000 * ([Diagnostics.Stopwatch]::GetTimestamp() / 
 
 # The block returns a Boolean, or $null if the assumption does not apply, and then what was seen.
 function Test-Assumption($title, $block) {
-    try { $holds, $seen = & $block } catch { $holds = $false; $seen = $_.Exception.GetBaseException().Message }
-    $word = if ($null -eq $holds) { 'skipped' } elseif ($holds) { 'ok' } else { $script:failed += 1; 'FAILS' }
+    try {
+        $holds, $seen = & $block
+    } catch {
+        $holds = $false
+        $seen = $_.Exception.GetBaseException().Message
+    }
+    if ($null -eq $holds) {
+        $word = 'skipped'
+    } elseif ($holds) {
+        $word = 'ok'
+    } else {
+        $script:failed += 1
+        $word = 'FAILS'
+    }
     ('{0,-8}{1,-54}{2}' -f $word, $title, ("$seen" -replace '\s+', ' ')).TrimEnd()
 }
 
@@ -47,7 +59,9 @@ function Read-Stream($stream, $response, $field, $endMs) {
         $response[$field] += ($read.Result -replace '#baton:.*') + "`n"
         if ($read.Result -match '#baton:\d+ end (\S+) (-?\d+)') { break }
     }
-    $response.Status = $Matches[1]; $response.Code = [int]$Matches[2]; $response[$field] = $response[$field].Trim()
+    $response.Status = $Matches[1]
+    $response.Code = [int]$Matches[2]
+    $response[$field] = $response[$field].Trim()
 }
 
 function Read-Response($beganMs, $timeoutMs) {
@@ -85,26 +99,47 @@ function Invoke-Request($text, $timeoutMs = $LoginMs) {
 # ---- The assumptions -----------------------------------------------------------------------------
 
 function Test-Session {
-    Test-Assumption 'exit ends the script, not the session' { $r = Invoke-Request 'exit 3'; $r.Code -eq 3; "exit code $($r.Code)" }
-    Test-Assumption 'an exception arrives with its message' { $r = Invoke-Request 'throw "expected"'; $r.Err -eq 'expected'; $r.Err }
+    Test-Assumption 'exit ends the script, not the session' {
+        $reply = Invoke-Request 'exit 3'
+        $reply.Code -eq 3
+        "exit code $($reply.Code)"
+    }
+    Test-Assumption 'an exception arrives with its message' {
+        $reply = Invoke-Request 'throw "expected"'
+        $reply.Err -eq 'expected'
+        $reply.Err
+    }
     Test-Assumption 'the error of a cmdlet ends a script' {
-        $r = Invoke-Request 'Write-Error expected; "went on"'; ($r.Code -eq 1) -and (-not $r.Out); $r.Out
+        $reply = Invoke-Request 'Write-Error expected; "went on"'
+        ($reply.Code -eq 1) -and (-not $reply.Out)
+        $reply.Out
     }
     Test-Assumption "a program's stderr does not" {
-        $r = Invoke-Request 'whoami --invalid; "went on"'; $r.Out -like '*went on'; $r.Out -replace '(?s).*went on'
+        $reply = Invoke-Request 'whoami --invalid; "went on"'
+        $reply.Out -like '*went on'
+        $reply.Out -replace '(?s).*went on'
     }
     Test-Assumption 'text is passed as UTF-8' {
-        $text = -join [char[]](0xFC, 0x20AC, 0xD83D, 0xDCE7); (Invoke-Request "'$text'").Out -ceq $text
+        $text = -join [char[]](0xFC, 0x20AC, 0xD83D, 0xDCE7)
+        (Invoke-Request "'$text'").Out -ceq $text
     }
-    Test-Assumption 'a request after its deadline does not run' { $r = Invoke-Request '"ran"' 0; $r.Status -eq 'late'; $r.Out }
-    Test-Assumption 'a script is killed at its deadline' { Send-Request 'Start-Sleep 60' 1000; $session.WaitForExit(8000) }
+    Test-Assumption 'a request after its deadline does not run' {
+        $reply = Invoke-Request '"ran"' 0
+        $reply.Status -eq 'late'
+        $reply.Out
+    }
+    Test-Assumption 'a script is killed at its deadline' {
+        Send-Request 'Start-Sleep 60' 1000
+        $session.WaitForExit(8000)
+    }
 }
 
 # Runs a script twice, as one of batond's status checks. The first run in a session is the cold one.
 function Test-Status($title, $names, $values, $absent = '^$') {
     Test-Assumption "the status of $title" {
         $text = "`$checks = @('" + (Join-Script $names $values).Replace("'", "''") + "')`n" + $Library['windows/status.ps1']
-        $cold = Invoke-Request $text; $warm = Invoke-Request $text
+        $cold = Invoke-Request $text
+        $warm = Invoke-Request $text
         $line = "$($warm.Out) $($warm.Err)" -replace '^1 '
         if ($line -match $absent) { return $null, ($line -replace '^unknown: ') }
         ($line -match '^(running|stopped|starting|stopping|failed)\b') -and ($cold.Ms -lt $StatusMs)
@@ -115,16 +150,24 @@ function Test-Status($title, $names, $values, $absent = '^$') {
 # Runs a script of the preflight, which must print a value for each key.
 function Test-Facts($title, $names, $values, $keys, $absent) {
     Test-Assumption "Windows reports the settings of $title" {
-        $r = Invoke-Request (Join-Script $names $values)
-        if ("$($r.Out)$($r.Err)" -match $absent) { return $null }
-        $missing = @($keys | Where-Object { $r.Out -notmatch "(?m)^$_ \S" })
-        ($r.Code -eq 0) -and (-not $missing)
-        if ($r.Code -ne 0) { $r.Err } elseif ($missing) { "missing: $missing" } else { "$($r.Ms) ms" }
+        $reply = Invoke-Request (Join-Script $names $values)
+        if ("$($reply.Out)$($reply.Err)" -match $absent) { return $null }
+        $missing = @($keys | Where-Object { $reply.Out -notmatch "(?m)^$_ \S" })
+        ($reply.Code -eq 0) -and (-not $missing)
+        if ($reply.Code -ne 0) {
+            $reply.Err
+        } elseif ($missing) {
+            "missing: $missing"
+        } else {
+            "$($reply.Ms) ms"
+        }
     }
 }
 
 function Test-Library {
-    $nlb = 'nlb/clusters', 'nlb/node'; $noNlb = 'NLB (does not answer|is not bound)'; $noIis = 'WebAdministration'
+    $nlb = 'nlb/clusters', 'nlb/node'
+    $noNlb = 'NLB (does not answer|is not bound)'
+    $noIis = 'WebAdministration'
     Test-Status 'the server' 'windows_watcher/state', 'windows/boot' 'check'
     Test-Status "the service $Service" 'windows_service/find', 'windows_service/leftovers', 'windows_service/status' $Service
     Test-Status "port $Port" 'windows/listener' $Port
@@ -139,9 +182,10 @@ function Test-Library {
     Test-Assumption "WMI and NLB's driver agree about this node" {
         $driver = Invoke-Request '(Get-NlbClusterDriverInfo).CurrentHostState'
         if ($driver.Code -ne 0) { return $null, $driver.Err }
-        $r = Invoke-Request ((Join-Script $nlb $Interface) +
+        $reply = Invoke-Request ((Join-Script $nlb $Interface) +
             "`n" + '"$($node.StatusCode) $((Get-NlbClusterDriverInfo -InterfaceName $cluster.Interface).CurrentHostState)"')
-        $r.Out -match '^(1005 Stopped|1013 Suspended|100[6-9] Started)$'; "$($r.Out)$($r.Err)"
+        $reply.Out -match '^(1005 Stopped|1013 Suspended|100[6-9] Started)$'
+        "$($reply.Out)$($reply.Err)"
     }
 }
 
@@ -149,11 +193,22 @@ function Test-Library {
 Test-Assumption 'PowerShell is 5.1 or newer' { $PSVersionTable.PSVersion -ge [Version]'5.1' }
 Test-Assumption "all $($Library.Count) scripts of the library can be parsed" {
     $wrong = @($Library.Keys | Where-Object { try { -not [ScriptBlock]::Create($Library[$_]) } catch { $true } })
-    -not $wrong; $wrong
+    -not $wrong
+    $wrong
 }
 $before = $failed
-Test-Assumption "node.ps1 starts and loads its modules within $($LoginMs / 1000) s" { $ms = Start-Session; $true; "$ms ms" }
-if ($failed -eq $before) { Test-Library; Test-Session }
+Test-Assumption "node.ps1 starts and loads its modules within $($LoginMs / 1000) s" {
+    $ms = Start-Session
+    $true
+    "$ms ms"
+}
+if ($failed -eq $before) {
+    Test-Library
+    Test-Session
+}
 if ($session -and (-not $session.HasExited)) { $session.Kill() }
-if ($failed -gt 0) { "Assumptions that do not hold: $failed. Don't rely on Baton here, and please report this output."; exit 1 }
+if ($failed -gt 0) {
+    "Assumptions that do not hold: $failed. Don't rely on Baton here, and please report this output."
+    exit 1
+}
 'All assumptions that were tried hold. Not tried: starts, stops, WinRM and the share; see baton preflight and baton drill.'

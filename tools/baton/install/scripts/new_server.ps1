@@ -2,13 +2,28 @@
 # $env:BATON_FIRST and $env:BATON_SECOND are its arguments. A report consists of lines of "KIND TEXT".
 # Follows lua/scripts/nlb/clusters.ps1.
 
-function Import-OptionalModule($name) { try { Import-Module $name; $true } catch { $false } }
+function Import-OptionalModule($name) {
+    try {
+        Import-Module $name
+        $true
+    } catch {
+        $false
+    }
+}
 
-function Get-ServiceExecutable($service) { if ($service.PathName -match '^"?(.*?\.exe)') { $Matches[1] } }
+function Get-ServiceExecutable($service) {
+    if ($service.PathName -match '^"?(.*?\.exe)') { $Matches[1] }
+}
 
 function Test-SmarterMailService($service) { (Get-ServiceExecutable $service) -like '*\MailService.exe' }
 
-function Read-OptionalFile($path) { if ([IO.File]::Exists($path)) { [IO.File]::ReadAllText($path) } else { '' } }
+function Read-OptionalFile($path) {
+    if ([IO.File]::Exists($path)) {
+        [IO.File]::ReadAllText($path)
+    } else {
+        ''
+    }
+}
 
 # Prints "cluster ADDRESS/PREFIX INTERFACE" for each NLB cluster address, and "started ADDRESS" if this node serves it.
 function Write-NlbAddresses {
@@ -24,9 +39,13 @@ function Write-NlbAddresses {
 # Reports the clusters, the state of NLB's features, and what keeps the interface out of a new cluster.
 function Write-NlbState($interface) {
     $states = @(Get-WindowsFeature NLB, RSAT-NLB | ForEach-Object { "$($_.InstallState)" })
-    if ($states -contains 'InstallPending') { 'feature pending' }
-    elseif (@($states -eq 'Installed').Count -eq 2) { 'feature installed' }
-    else { 'feature missing' }
+    if ($states -contains 'InstallPending') {
+        'feature pending'
+    } elseif (@($states -eq 'Installed').Count -eq 2) {
+        'feature installed'
+    } else {
+        'feature missing'
+    }
     $clusters = @(Write-NlbAddresses)
     $clusters
     if ($clusters | Where-Object { $_.Split(' ', 3)[2] -eq $interface }) {
@@ -66,8 +85,14 @@ try {
 # Waits up to a minute for the task. Reports its result, and removes it.
 function Wait-Task {
     if (-not [IO.File]::Exists($taskScript)) { return 'result the scheduled task was not created' }
-    for ($i = 0; ($i -lt 120) -and -not ($result = Read-OptionalFile "$taskScript.result"); $i++) { Start-Sleep -Milliseconds 500 }
-    if (-not [IO.File]::Exists("$taskScript.result")) { $result = 'the scheduled task does not start; a policy may forbid unsigned scripts' }
+    for ($i = 0; $i -lt 120; $i++) {
+        $result = Read-OptionalFile "$taskScript.result"
+        if ($result) { break }
+        Start-Sleep -Milliseconds 500
+    }
+    if (-not [IO.File]::Exists("$taskScript.result")) {
+        $result = 'the scheduled task does not start; a policy may forbid unsigned scripts'
+    }
     if (-not $result) { return }
     "result $result"
     Unregister-ScheduledTask -TaskName $taskName -Confirm:$false
@@ -80,7 +105,10 @@ function Write-ServerFacts {
     $guest = 'HKEY_LOCAL_MACHINE\SOFTWARE\Microsoft\Virtual Machine\Guest\Parameters'
     if ([Microsoft.Win32.Registry]::GetValue($guest, 'HostName', $null)) { 'hypervisor microsoft' }
     $services = @(Get-CimInstance -ClassName Win32_Service | Where-Object { $_.PathName -and $_.PathName -notlike '*:\Windows\*' })
-    foreach ($service in $services | Where-Object { Test-SmarterMailService $_ }) { "smartermail $($service.Name)"; "unit $($service.Name)" }
+    foreach ($service in $services | Where-Object { Test-SmarterMailService $_ }) {
+        "smartermail $($service.Name)"
+        "unit $($service.Name)"
+    }
     $listeners = @(Get-NetTCPConnection -State Listen | Where-Object { $_.LocalAddress -notin '127.0.0.1', '::1' } |
             Sort-Object LocalPort)
     foreach ($service in $services) {
@@ -92,7 +120,8 @@ function Write-ServerFacts {
     $clusters = @(Write-NlbAddresses)
     $clusters
     foreach ($one in Get-NetIPAddress) {
-        if ($one.IPAddress -match '^(127\.0\.0\.1$|::1$|fe80:|169\.254\.)' -or $clusters -like "cluster $($one.IPAddress)/*") { continue }
+        $isLocal = $one.IPAddress -match '^(127\.0\.0\.1$|::1$|fe80:|169\.254\.)'
+        if ($isLocal -or $clusters -like "cluster $($one.IPAddress)/*") { continue }
         "address $($one.IPAddress)/$($one.PrefixLength) $($one.InterfaceAlias)"
     }
 }
@@ -117,11 +146,13 @@ function Write-IisSiteFacts($folder) {
 # Reports SmarterMail's folders and share. Its files are searched as text, because their formats are only partly known.
 function Write-SmarterMailFacts($folder) {
     "service_folder $folder"
-    $failover = (Read-OptionalFile "$folder\Settings\failoverConfig.json").Replace('\\', '\') + (Read-OptionalFile "$folder\failoverConfig.xml")
+    $failover = (Read-OptionalFile "$folder\Settings\failoverConfig.json").Replace('\\', '\')
+    $failover += Read-OptionalFile "$folder\failoverConfig.xml"
     if ($failover -match 'SharedSystemFilesPath"?\s*[>:]\s*"?(\\\\[^<"]*?)(\\Service(\\Settings)?)?\\?\s*[<"]') {
         "share $([Net.WebUtility]::HtmlDecode($Matches[1]))"
     }
-    $domains = (Read-OptionalFile "$folder\Settings\domains.json").Replace('\\', '\') + (Read-OptionalFile "$folder\domainlist.xml")
+    $domains = (Read-OptionalFile "$folder\Settings\domains.json").Replace('\\', '\')
+    $domains += Read-OptionalFile "$folder\domainlist.xml"
     if ($domains -match '[">]([A-Za-z]:[^<"]*?)\\Domains\\' -or $domains -match '[">]([A-Za-z]:[^<"]*)\\[^\\<"]+\\?[<"]') {
         "mail_folder $([Net.WebUtility]::HtmlDecode($Matches[1]) -replace ':$', ':\')"
     }
@@ -135,12 +166,23 @@ function Write-ServiceFacts($name) {
     if (-not $service) { return 'LoadState not-found' }
     "Id $($service.Name)"
     'LoadState loaded'
-    if ($service.State -eq 'Stopped') { 'ActiveState inactive' } else { 'ActiveState active' }
-    if ($service.StartMode -eq 'Auto') { 'UnitFileState enabled' } else { 'UnitFileState disabled' }
-    if (Test-SmarterMailService $service) { Write-SmarterMailFacts ((Get-ServiceExecutable $service) -replace '\\[^\\]*$') }
+    if ($service.State -eq 'Stopped') {
+        'ActiveState inactive'
+    } else {
+        'ActiveState active'
+    }
+    if ($service.StartMode -eq 'Auto') {
+        'UnitFileState enabled'
+    } else {
+        'UnitFileState disabled'
+    }
+    if (Test-SmarterMailService $service) {
+        Write-SmarterMailFacts ((Get-ServiceExecutable $service) -replace '\\[^\\]*$')
+    }
 }
 
-$first = $env:BATON_FIRST; $second = $env:BATON_SECOND
+$first = $env:BATON_FIRST
+$second = $env:BATON_SECOND
 switch ($env:BATON_FUNCTION) {
     'print_server_facts' { Write-ServerFacts }
     'print_unit_state' { Write-ServiceFacts $first }
@@ -149,8 +191,12 @@ switch ($env:BATON_FUNCTION) {
     'start_task' { try { Start-Task $first $second } catch { "result $($_.Exception.GetBaseException().Message)" } }
     'await_task' { Wait-Task }
     'control_unit' {
-        if ($first -eq 'stop') { Stop-Service -Name $second -WarningAction SilentlyContinue }
-        elseif ($first -eq 'enable') { Set-Service -Name $second -StartupType Automatic }
-        else { Set-Service -Name $second -StartupType Manual }
+        if ($first -eq 'stop') {
+            Stop-Service -Name $second -WarningAction SilentlyContinue
+        } elseif ($first -eq 'enable') {
+            Set-Service -Name $second -StartupType Automatic
+        } else {
+            Set-Service -Name $second -StartupType Manual
+        }
     }
 }
