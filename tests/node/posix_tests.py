@@ -4,7 +4,8 @@ from pathlib import Path
 from session import ROOT, Session, equal, run_tests, wait_for
 
 NODE = ROOT / 'core/live/node'
-SCRIPT = ''.join(f'{file.stem}={shlex.quote(file.read_text())}\n' for file in NODE.glob('*.pl')) + (NODE / 'node.sh').read_text()
+PERL = NODE / 'reaper.pl', ROOT / 'lua/scripts/linux/neighbours.pl'
+SCRIPT = ''.join(f'{file.stem}={shlex.quote(file.read_text())}\n' for file in PERL) + (NODE / 'node.sh').read_text()
 NOBODY = 65534
 
 
