@@ -1,0 +1,317 @@
+--- The steps that switch SmarterMail to the share, and those that first check who has the current data. See
+--- smartermail_setup.lua.
+
+local edits             = require "file_edits"
+local files             = require "files"
+local resource          = require "resource"
+local setup             = require "setup"
+local shared_folder     = require "shared_folder"
+local smartermail_files = require "smartermail_files"
+local state             = require "smartermail_state"
+local undo              = require "smartermail_undo"
+
+local switch = {}
+
+-- Returns the new text of failoverConfig.xml for all servers, based on the primary's file, and the changes in words;
+-- nil and the reason on an error.
+local function build_failover_xml(ctx)
+    local xml, read_error = state.read_failover_xml(ctx, ctx.primary)
+    if not xml then
+        return nil, read_error
+    end
+    local new, why = failover_config(xml.text, xml.changes)
+    if not new then
+        return nil, ("%s: %s: %s"):format(ctx.primary.name, ctx.failover_file, why)
+    end
+    return new, table.concat(xml.lines, "; ")
+end
+
+-- Returns a step that writes failoverConfig.xml with `write`. If the settings are JSON, `by_hand` runs instead.
+local function make_config_step(ctx, fields, write, by_hand)
+    local path = ctx.failover_file
+    fields.status = function(node)
+        local found, unread = state.read_failover_json(ctx)
+        if found == nil then
+            return nil, unread
+        elseif found and by_hand then
+            return state.is_switched(ctx)
+        elseif found then
+            return true, "this version has JSON settings"
+        end
+        local wanted, why = build_failover_xml(ctx)
+        local text, failed = smartermail_files.read_failover_file(node, path)
+        if not wanted or not text then
+            return nil, failed or why
+        elseif text ~= wanted then
+            return false, "not written yet", edits.hash_text(wanted)
+        end
+        return true, "the file points to " .. ctx.service, edits.hash_text(wanted)
+    end
+    fields.plan = function(node)
+        if state.read_failover_json(ctx) then
+            return { "from now on, no data is copied to the share" }
+        end
+        local xml, why = state.read_failover_xml(ctx, node)
+        if not xml then
+            error(why, 0)
+        end
+        local lines = {}
+        for i, line in ipairs(xml.lines) do
+            lines[i] = ("%s: %s: %s"):format(node.name, path, line)
+        end
+        return lines
+    end
+    fields.run = function(node)
+        if state.read_failover_json(ctx) then
+            return by_hand(node)
+        end
+        local text, detail = build_failover_xml(ctx)
+        if not text then
+            return nil, detail
+        end
+        local done, why = write(node, path, text)
+        if not done then
+            detail = why
+        end
+        return done, detail, edits.hash_text(text)
+    end
+    return step(fields)
+end
+
+--- Returns the step that writes failoverConfig.xml on the standbys. They come first, because their service is stopped.
+function switch.make_standby_step(ctx)
+    return make_config_step(ctx, { name = "failover-config-copied", on = "standbys", deadline = 300,
+        title = "give the standbys the new failoverConfig.xml of " .. ctx.primary.name,
+        undo = function(node, sum)
+            return undo.restore_failover_file(ctx, node, sum)
+        end }, edits.write)
+end
+
+--- Returns the step that switches the primary to the share. A service that was started by hand since the last copy may
+--- have left new mail on the local disk; the step then fails, and the next run copies that mail. A service that starts
+--- while the file is written may have read either version, so it is stopped, and the switch is reverted if the local
+--- disk has changed.
+function switch.make_switch_step(ctx)
+    local function check_copies_current(node)
+        local copied = { state.define_system_copy(ctx) }
+        if state.copies_mail(ctx, node) then
+            copied[2] = state.define_mail_copy(ctx, { last = true })
+        end
+        return state.check_sources_unchanged(node, copied)
+    end
+    local function write_config(node, path, text)
+        local done, why = setup.is_stopped_elsewhere(ctx.spec.stop)
+        if done then
+            done, why = edits.write(node, path, text)
+        end
+        if done then
+            done, why = setup.stop_everywhere(ctx.spec.stop)
+        end
+        if not done then
+            return done, why
+        end
+        done, why = check_copies_current(node)
+        if done then
+            return true
+        end
+        local is_restored, failed = edits.restore_backup(node, path)
+        if not is_restored then
+            why = ("%s; and %s can't be restored: %s"):format(why, path, failed)
+        end
+        return done, why
+    end
+    local function mark_switched(node)
+        local done, why = setup.is_stopped_elsewhere(ctx.spec.stop)
+        if done then
+            done, why = check_copies_current(node)
+        end
+        if done then
+            ctx.is_unswitched = nil
+            done, why = shared_folder.mark_in_use(node, ctx.service)
+        end
+        if not done then
+            return done, why
+        end
+        return true, "from now on, no data is copied to the share"
+    end
+    return make_config_step(ctx, { name = "failover-config", title = "switch SmarterMail to the share",
+        on = "primary", deadline = 2 * ctx.spec.copy_deadline + 300,
+        undo = function(node, sum)
+            return undo.revert_switch(ctx, node, sum)
+        end }, write_config, mark_switched)
+end
+
+--- Returns the step that creates .baton-in-use on the share. If the failover settings are later switched back by hand,
+--- that file keeps the old local mail from being copied over newer mail. Undoing the switch removes it.
+function switch.make_marker_step(ctx)
+    return step {
+        name = "in-use", title = "record that SmarterMail now uses the share", on = "primary", deadline = 120,
+        status = function(node)
+            local used, detail = shared_folder.is_in_use(node, ctx.service)
+            if used then
+                return true, "since " .. detail
+            end
+            return used, detail
+        end,
+        plan = function(node)
+            return { ("%s: %s is marked as in use"):format(node.name, ctx.service) }
+        end,
+        run = function(node)
+            return shared_folder.mark_in_use(node, ctx.service)
+        end,
+    }
+end
+
+-- Returns true if a standby has the current data: it runs SmarterMail while the primary does not, or from the share.
+local function has_current_data(ctx, standby, primary_runs)
+    local runs, detail = resource.is_running(ctx.spec.mail, standby)
+    if runs == nil then
+        return nil, ("%s: %s"):format(standby.name, detail or "can't say")
+    elseif not runs then
+        return false
+    end
+    local xml, why = state.read_failover_xml(ctx, standby)
+    if not xml then
+        return nil, why
+    elseif xml.uses_share or not primary_runs then
+        return true
+    end
+    local json_settings = state.read_failover_json(ctx, standby)
+    if not json_settings then
+        return false
+    end
+    return json_settings.uses_share == true
+end
+
+-- Returns the name of a standby that has the current data; "" if there is none; nil and the reason on an error.
+local function find_data_node(ctx)
+    local used, why = state.uses_share(ctx)
+    if used == nil then
+        return nil, why
+    elseif used then
+        return ""
+    end
+    local primary_runs, read_error = resource.is_running(ctx.spec.mail, ctx.primary)
+    if primary_runs == nil then
+        return nil, read_error
+    end
+    for _, node in ipairs(group.nodes) do
+        if node.name ~= ctx.primary.name then
+            local has_data, failed = has_current_data(ctx, node, primary_runs)
+            if has_data == nil then
+                return nil, failed
+            elseif has_data then
+                return node.name
+            end
+        end
+    end
+    return ""
+end
+
+--- Returns the step that fails if a standby has the current data.
+function switch.make_primary_data_step(ctx)
+    local primary = ctx.primary
+    return step {
+        name = "who-serves", title = primary.name .. " has the data to be copied to the share", on = "primary",
+        deadline = 300,
+        status = function()
+            local name, why = find_data_node(ctx)
+            if not name then
+                return nil, why
+            elseif name ~= "" then
+                return false, name .. " serves"
+            end
+            return true, "no other server serves"
+        end,
+        plan = function()
+            return { "this step changes nothing" }
+        end,
+        run = function()
+            local name, why = find_data_node(ctx)
+            if not name then
+                return false, why
+            end
+            return false, ("SmarterMail serves on %s, but %s comes first in the configuration, so mail and "
+                .. "settings would be copied from the wrong server. Give %s priority=\"1\", or move the service to %s "
+                .. "first"):format(name, primary.name, name, primary.name)
+        end,
+    }
+end
+
+-- Returns true if the file on the share is exactly its backup with the paths rewritten.
+local function is_rewrite_backup(ctx, node, path)
+    local migrated = edits.preview_rewrite(node, path .. ".before-baton", ctx.rules)
+    if not migrated then
+        return false
+    end
+    local current = edits.preview_rewrite(node, path, {})
+    return current ~= nil and migrated.sha256_out == current.sha256_in
+end
+
+-- Returns the first file on the share that a copy would replace by an older one; "" if there is none; nil on an error.
+local function find_newer_file(ctx, node)
+    local spec = ctx.spec
+    local names, why = shared_folder.list_newer_files(node, ctx.service, spec.service_folder, "failoverConfig.xml")
+    if not names then
+        return nil, why
+    end
+    for _, name in ipairs(names) do
+        local path = files.join(node, ctx.service, name)
+        if not is_rewrite_backup(ctx, node, path) then
+            return path
+        end
+    end
+    if state.copies_mail(ctx, node) then
+        names, why = shared_folder.list_newer_files(node, ctx.share, spec.mail_folder, "Service")
+        if not names then
+            return nil, why
+        elseif names[1] then
+            return files.join(node, ctx.share, names[1])
+        end
+    end
+    return ""
+end
+
+-- Checks that the share has no foreign or newer data. SmarterMail may use the share although its settings don't show
+-- that, and a copy would then replace live files by stale ones.
+local function check_share_unused(ctx, node)
+    local used, why = state.uses_share(ctx)
+    if used ~= false then
+        return used, why
+    end
+    local advice = "SmarterMail may be using the share, so nothing is copied. If it does, there is nothing to set up. "
+        .. "If not, move %s away and run this again"
+    local settings, unread = smartermail_files.list_system_files(node, ctx.service)
+    if not settings then
+        return nil, unread
+    elseif settings[1] then
+        local was_copied, failed = shared_folder.has_manifest(node, ctx.service)
+        if was_copied == nil then
+            return nil, failed
+        elseif not was_copied then
+            return false, ("Baton did not copy %s to the share. " .. advice):format(settings[1], "that folder")
+        end
+    end
+    local newer, read_error = find_newer_file(ctx, node)
+    if not newer then
+        return nil, read_error
+    elseif newer ~= "" then
+        return false, ("%s is newer than the file on %s. " .. advice):format(newer, node.name, "it")
+    end
+    return true, "no file on the share is newer"
+end
+
+--- Returns the step that fails if the share has foreign or newer data.
+function switch.make_newer_data_step(ctx)
+    local function check_share(node)
+        return check_share_unused(ctx, node)
+    end
+    return step { name = "share-is-free", title = "the share has no newer data", on = "primary", deadline = 14400,
+        status = check_share, run = check_share,
+        plan = function(node)
+            local _, detail = check_share(node)
+            return { detail }
+        end }
+end
+
+return switch
