@@ -284,14 +284,10 @@ local addresses = {
 -- Finds a program that can send a gratuitous ARP or NDP announcement: perl, or else the tool $1.
 local ANNOUNCER = 'command -v perl || command -v "$1" || exit 3'
 
--- Without a gratuitous ARP, other hosts keep sending to the old server for up to a minute, and the move may fail. A
--- node that is not reached by ssh runs batond, which sends the announcement itself.
+-- Without a gratuitous ARP, other hosts keep sending to the old server for up to a minute, and the move may fail.
 local announced = {
     name = "announced", title = "a move of the clients' address can be announced",
     run = function(node)
-        if node.transport ~= "ssh" then
-            return true, "by batond"
-        end
         local checked = {}
         for _, one in ipairs(group.addresses) do
             local tool = one.ip:find(":", 1, true) and "ndptool" or "arping"
