@@ -87,9 +87,9 @@ local function restore_local_paths(ctx, node)
             return nil, why
         end
         if has_backup then
-            local is_removed = edits.remove_backup(node, path)
+            local is_removed, failed = edits.remove_backup(node, path)
             if not is_removed then
-                return nil, why
+                return nil, failed
             end
         end
         if migrated and migrated.sha256_out == current.sha256_in then

@@ -258,4 +258,22 @@ end)
 
 -- ---- JSON ------------------------------------------------------------------------------------------
 
+test("an undo that can't remove a copied backup reports the error", function()
+    local host = make_host {}
+    local function stub(module, name, value, why)
+        host.require(module)[name] = function() return value, why end
+    end
+    for _, name in ipairs { "is_switched", "was_mail_copied", "run_copy" } do
+        stub("smartermail_state", name, true)
+    end
+    stub("smartermail_files", "read_failover_file", "<FailoverConfig/>")
+    stub("smartermail_files", "list_system_files", { "/etc/mail/domainList.xml" })
+    stub("file_edits", "preview_rewrite", { drives = {} })
+    stub("file_edits", "remove_backup", false, "Permission denied")
+    local spec = { service_folder = "/etc/mail", mail_folder = "/var/mail", start = {}, stop = {} }
+    local ctx = { spec = spec, mail = true, is_xml = true, share = "/share", service = "/share/Service" }
+    local _, why = host.require("smartermail_undo").revert_switch(ctx, { name = "server01", transport = "ssh" })
+    equal(why, "Permission denied; the service runs from the share again")
+end)
+
 minihost.finish()
