@@ -33,8 +33,6 @@
 
 #include <lua.h>
 
-#define MAY_THROW
-
 #define HOST_FILES_MAX   128               /* maximum number of Lua files in one policy */
 #define HOST_FILE_MAX    256               /* maximum length of a Lua file's name */
 #define HOST_ORIGINS_MAX 8192              /* most Lua tables whose source line is recorded */

@@ -623,11 +623,6 @@ const char *pool_own_name(const struct pool *pool)
     return pool->self;
 }
 
-const char *pool_controller_name(const struct pool *pool, int i)
-{
-    return pool->member[i].name;
-}
-
 struct pool_group *pool_find_group(const struct pool *pool, const char *group)
 {
     int i;

@@ -95,9 +95,6 @@ int64_t pool_get_age_ms(const struct pool *pool);
 
 const char *pool_own_name(const struct pool *pool);
 
-/* Returns the name of registered controller `i` (0 to n_controllers - 1), sorted by name. */
-const char *pool_controller_name(const struct pool *pool, int i);
-
 /* Returns the name of the controller to which the group is assigned; "" if no controller is known
  * to be registered, NULL if there is no such group. */
 const char *pool_assigned_controller(const struct pool *pool, const char *group);

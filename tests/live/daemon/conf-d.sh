@@ -140,8 +140,6 @@ controllers() {
     end_all
 }
 
-never_stopped() { only_on p1 server01 && only_on p2 server01 && ! grep -q event=unexpected-instance "$work"/server0?.log; }
-
 umask 022
 mkdir -p "$work/hooks"
 cp -R "$here/../../../lua" "$work/" && chmod -R go-w "$work/lua" "$here/files.lua"

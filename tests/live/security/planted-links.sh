@@ -27,7 +27,6 @@ ok() { # TITLE COMMAND…
 }
 run() { timeout -k 2 30 "$@" </dev/null >said 2>&1; }
 fails_with() { ! run "${@:2}" && grep -qF "$1" said; }
-owned_by() { [ "$(stat -c %U "$2")" = "$1" ]; }
 start_daemon() { # CONFIGURATION
     "$batond" --config "$1" 2>log &
     daemon=$!
