@@ -31,7 +31,8 @@ local is_windows = remote.is_windows
 --- Returns the number of bytes of a file that one request reads or writes. On Windows their base64 must fit into the
 --- request's output (1 MiB). About five copies of a chunk are in memory at once, and a policy may use only 4 MiB.
 function files.get_chunk_size(node)
-    return (is_windows(node) and 192 or 256) * 1024
+    local kibibytes = is_windows(node) and 192 or 256
+    return kibibytes * 1024
 end
 
 --- Formats the error of a failed request for a file.
@@ -41,13 +42,10 @@ end
 
 --- Joins a directory and a name with the node's path separator.
 function files.join(node, folder, name)
-    local slash = is_windows(node) and "\\" or "/"
     if is_windows(node) then
-        folder, name = folder:gsub("[\\/]+$", ""), name:gsub("/", "\\")
-    else
-        folder = folder:gsub("/+$", "")
+        return folder:gsub("[\\/]+$", "") .. "\\" .. name:gsub("/", "\\")
     end
-    return folder .. slash .. name
+    return folder:gsub("/+$", "") .. "/" .. name
 end
 
 --- Normalises a path for comparisons: single slashes, none at the end; on Windows also no backslashes or capitals.
@@ -58,18 +56,25 @@ function files.normalize_path(node, path)
     return (path:gsub("/+", "/"):gsub("/$", ""))
 end
 
+-- Returns the Result and, if its output is valid, the bytes and the size of the file. Waits.
 local function request_chunk(node, path, at)
     local fields = { timeout = 120, output_max = OUT_MAX }
     if is_windows(node) then
         fields.confidential = true
         local result = powershell.run(node, fields, WIN_READ, path, at, files.get_chunk_size(node))
         local size, bytes = result.out:match "^%s*(%d+)%s*(%S*)"
-        return result, size and from_base64(bytes), tonumber(size)
+        if not size then
+            return result
+        end
+        return result, from_base64(bytes), tonumber(size)
     end
     fields.command = remote.shell_as_owner(READ, path, at // 65536, files.get_chunk_size(node) // 65536)
     local result = node:exec(fields)
     local size, first = result.out:match "^(%d+)\n()"
-    return result, size and result.out:sub(first), tonumber(size)
+    if not size then
+        return result
+    end
+    return result, result.out:sub(first), tonumber(size)
 end
 
 --- Reads the next chunk of a file, up to 256 KiB. Waits for the node.
@@ -98,7 +103,8 @@ end
 ---@return string? why
 ---@return boolean? missing  true if the file does not exist
 function files.read(node, path)
-    local read, at = {}, 0
+    local pieces = {}
+    local at = 0
     while true do
         local piece, size, missing = files.read_chunk(node, path, at)
         if not piece then
@@ -106,9 +112,10 @@ function files.read(node, path)
         elseif size > WHOLE_MAX then
             return nil, ("%s: %s has more than %d bytes"):format(node.name, path, WHOLE_MAX)
         end
-        read[#read + 1], at = piece, at + #piece
+        table.insert(pieces, piece)
+        at = at + #piece
         if at >= size then
-            return table.concat(read)
+            return table.concat(pieces)
         end
     end
 end
@@ -119,14 +126,20 @@ end
 ---@return string[]? names  empty if the directory does not exist; nil on an error
 ---@return string? why
 function files.list(node, folder)
-    local result = is_windows(node) and powershell.run(node, { timeout = 60, output_max = OUT_MAX }, WIN_LIST, folder)
-        or node:exec { command = remote.shell_as_owner(LIST, folder), timeout = 60, output_max = OUT_MAX }
+    local result, name_pattern
+    if is_windows(node) then
+        result = powershell.run(node, { timeout = 60, output_max = OUT_MAX }, WIN_LIST, folder)
+        name_pattern = "[^\r\n]+"
+    else
+        result = node:exec { command = remote.shell_as_owner(LIST, folder), timeout = 60, output_max = OUT_MAX }
+        name_pattern = "([^%z]+)%z"
+    end
     if not result.ok and not cross_platform.is_answer_no(result) then
         return nil, files.format_error(node, folder, result)
     elseif result.truncated then
         return nil, ("%s: %s holds too many files"):format(node.name, folder)
     end
-    local names = tables.list_matches(result.out, is_windows(node) and "[^\r\n]+" or "([^%z]+)%z")
+    local names = tables.list_matches(result.out, name_pattern)
     table.sort(names)
     return names
 end

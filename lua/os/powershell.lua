@@ -27,6 +27,14 @@ end
 
 local share = group.share and normalize_path(group.share)
 
+local function is_on_share(value)
+    local is_unc_path = value:find "^[\\/][\\/]"
+    if not (share and is_unc_path) then
+        return false
+    end
+    return normalize_path(value):sub(1, #share) == share
+end
+
 --- Returns the fields of a `node:exec` request that runs a script on a Windows node. If the script throws, the command
 --- prints a line on stderr and exits with 1. If a value is a path on the group's share, the node first logs in there
 --- with the user and password of <share>.
@@ -34,15 +42,21 @@ local share = group.share and normalize_path(group.share)
 ---@param ... string|number  the values, unquoted
 ---@return { command: string[], share: boolean? }
 function powershell.request(script, ...)
-    local values, on_share = table.pack(...), nil
+    local values = table.pack(...)
+    local on_share
     for i = 1, values.n do
         local value = tostring(values[i])
-        on_share = on_share
-            or share and value:find "^[\\/][\\/]" and normalize_path(value):sub(1, #share) == share or nil
+        if is_on_share(value) then
+            on_share = true
+        end
         values[i] = powershell.quote(value)
     end
     local text = script:gsub("%$args%[(%d+)%]", function(index)
-        return values[tonumber(index) + 1] or error(("the script has no value for $args[%s]"):format(index), 0)
+        local value = values[tonumber(index) + 1]
+        if not value then
+            error(("the script has no value for $args[%s]"):format(index), 0)
+        end
+        return value
     end)
     return { command = { "powershell.exe", "-Command", text }, share = on_share }
 end
@@ -66,7 +80,8 @@ end
 ---@return Result
 function powershell.run(node, fields, script, ...)
     local request = powershell.request(script, ...)
-    fields.command, fields.share = request.command, request.share
+    fields.command = request.command
+    fields.share = request.share
     return node:exec(fields)
 end
 

@@ -36,7 +36,10 @@ end
 ---@param line string
 ---@return string[]
 function remote.command_line(line)
-    return remote.on_windows() and require("windows_commands").command_line(line) or remote.as_root { "sh", "-c", line }
+    if remote.on_windows() then
+        return require("windows_commands").command_line(line)
+    end
+    return remote.as_root { "sh", "-c", line }
 end
 
 --- Quotes a value as one argument for /bin/sh.
@@ -99,7 +102,8 @@ end
 ---@param request ExecRequest
 ---@return Result
 function remote.query_server(node, request)
-    request.per_server, request.max_age = true, 600
+    request.per_server = true
+    request.max_age = 600
     return node:exec(request)
 end
 
@@ -136,11 +140,14 @@ function remote.to_outcome(result, what)
     if result.ok then
         return true
     end
-    local done = false
-    if result.unknown then
-        done = nil
+    local why = remote.format_error(result)
+    if what then
+        why = what .. ": " .. why
     end
-    return done, (what and what .. ": " or "") .. remote.format_error(result)
+    if result.unknown then
+        return nil, why
+    end
+    return false, why
 end
 
 --- Converts the exit code of a command to yes or no: 0 is yes, and the codes in `no` are no. Anything else (a failure
@@ -158,7 +165,8 @@ function remote.to_yes_no(result, no, details)
     if result.failed and no[result.code] then
         return false, details.no
     end
-    return nil, (result.unknown and "" or "can't say: ") .. remote.format_error(result), result.unknown
+    local prefix = result.unknown and "" or "can't say: "
+    return nil, prefix .. remote.format_error(result), result.unknown
 end
 
 return remote

@@ -16,8 +16,12 @@ local STATUS  = PERMIT .. script_file "shutdown/status.sh"
 local ADDRESS = script_file "shutdown/address.sh"
 local NOTE    = script_file "linux/share_users.sh" .. "\n" .. signing.SCRIPT .. script_file "shutdown/note.sh"
 
+local function escape_character(character)
+    return ("_%02x"):format(character:byte())
+end
+
 --- The prefix of the names of the units that Baton creates for the group.
-shutdown.UNIT_PREFIX = "baton-" .. group.name:gsub("[^%w]", function(c) return ("_%02x"):format(c:byte()) end)
+shutdown.UNIT_PREFIX = "baton-" .. group.name:gsub("[^%w]", escape_character)
 
 --- The name of the shutdown unit, and of its directory in /run.
 shutdown.UNIT = shutdown.UNIT_PREFIX .. "-shutdown"
@@ -35,7 +39,9 @@ local is_standalone = stop_list.is_standalone
 -- Returns a shell script that stops all resources, or nil if the node can't do that without the controller. The
 -- second result is true if the script also checks each resource's status.
 local function format_stop_script(resources, shares, listeners)
-    local plain, has_disk, is_proof = {}, false, true
+    local plain = {}
+    local has_disk = false
+    local is_proof = true
     for i, r in ipairs(resources) do
         local is_address = type(r.stop) == "table" and r.stop.op
         local stop = r.stop

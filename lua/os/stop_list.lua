@@ -24,13 +24,20 @@ end
 ---@param name string
 ---@param command Command  a standalone one
 function stop_list.append_shell_function(lines, variables, name, command)
-    local words = { command.input and ("printf %%s %s | exec"):format(remote.quote(command.input)) or "exec" }
-    words[2] = command.env and "env"
-    for key, value in pairs(command.env or {}) do
-        words[#words + 1] = remote.quote(key .. "=" .. tostring(value))
+    local words = {}
+    if command.input then
+        table.insert(words, ("printf %%s %s |"):format(remote.quote(command.input)))
+    end
+    table.insert(words, "exec")
+    if command.env then
+        table.insert(words, "env")
+        for key, value in pairs(command.env) do
+            table.insert(words, remote.quote(key .. "=" .. tostring(value)))
+        end
     end
     local has_sudo = command.command[1] == "sudo" and command.command[2] == "-n"
-    for i = has_sudo and 3 or 1, #command.command do
+    local first = has_sudo and 3 or 1
+    for i = first, #command.command do
         local word = command.command[i]
         if #tostring(word) >= SHARED_ARGUMENT_MIN and not variables[word] then
             variables[word] = ('"$word_%d"'):format(#lines)
@@ -42,10 +49,13 @@ function stop_list.append_shell_function(lines, variables, name, command)
 end
 
 local function format_stop_script(list, order, shares, listeners)
-    local lines, variables, disks, others, proofs = {}, {}, {}, {}, {}
+    local lines, variables = {}, {}
+    local disks, others, proofs = {}, {}, {} -- lists of indexes
     for _, i in ipairs(order) do
         table.insert(list[i].disk and disks or others, i)
-        proofs[#proofs + 1] = list[i].status_is_proof and i or nil
+        if list[i].status_is_proof then
+            table.insert(proofs, i)
+        end
         lines[#lines + 1] = ("name_%d=%s"):format(i, remote.quote(list[i].name))
         for _, verb in ipairs { "stop", "kill", "status" } do
             stop_list.append_shell_function(lines, variables, verb .. "_" .. i, list[i][verb])
@@ -74,7 +84,8 @@ end
 function stop_list.format_shutdown_script(list, shares, listeners)
     local order, timeouts = {}, {}
     for i, r in ipairs(list) do
-        order[#list + 1 - i], timeouts[i] = i, ("timeout_%d=%d"):format(i, math.ceil(r.stop_timeout or STOP_TIMEOUT))
+        table.insert(order, 1, i)
+        timeouts[i] = ("timeout_%d=%d"):format(i, math.ceil(r.stop_timeout or STOP_TIMEOUT))
     end
     local script = format_stop_script(list, order, shares, listeners)
     return table.concat({ script, table.concat(timeouts, " "), SHUTDOWN }, "\n")

@@ -14,9 +14,13 @@ local function find_address_label(cidr)
 end
 
 local function new_linux_address(cidr, interface)
-    local ip, label = cidr:match "^[^/]+", find_address_label(cidr)
+    local ip = cidr:match "^[^/]+"
     local function make_address_request(op)
-        return { op = op, address = cidr, interface = interface, label = op == "add" and label or nil }
+        local request = { op = op, address = cidr, interface = interface }
+        if op == "add" then
+            request.label = find_address_label(cidr)
+        end
+        return request
     end
     return resource.new {
         kind = "address", name = ip, system = "linux", address = true,
@@ -54,9 +58,10 @@ function address.floating(options)
     if options.address then
         list[1] = new_address { cidr = options.address, ip = options.address:match "^[^/]+",
             interface = options.interface or group.interface }
-    end
-    for i, entry in ipairs(options.address and {} or group.addresses) do
-        list[i] = new_address(entry)
+    else
+        for i, entry in ipairs(group.addresses) do
+            list[i] = new_address(entry)
+        end
     end
     if list[1] then
         list[1].start_hook = options.start_hook
@@ -69,7 +74,10 @@ end
 ---@return Resource[]  empty if the address has no interface: then another resource, such as an NLB node, moves it
 function address.from_xml(element)
     local attributes = element.attributes
-    return attributes.interface and address.floating { address = attributes.ip, interface = attributes.interface } or {}
+    if not attributes.interface then
+        return {}
+    end
+    return address.floating { address = attributes.ip, interface = attributes.interface }
 end
 
 return address

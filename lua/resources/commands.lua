@@ -44,7 +44,8 @@ local function make_scripts(unit, lines)
 end
 
 local function make_init_scripts(unit, lines, init)
-    local init_unit, for_unit = init .. ".service", require("systemd").scripts
+    local init_unit = init .. ".service"
+    local for_unit = require("systemd").scripts
     return {
         start = remote.shell(INIT_START, init_unit, for_unit.status, unit, lines.start, lines.status, init),
         stop = remote.shell(REVOKE .. STOP, unit, lines.stop, lines.status, init),
@@ -83,7 +84,10 @@ function commands.new(options)
     end
     if remote.on_windows() and not options.init then
         local spec = require("windows_commands").make_commands(options)
-        spec.kind, spec.name, spec.system, spec.start_grace = "commands", name, "windows", START_GRACE
+        spec.kind = "commands"
+        spec.name = name
+        spec.system = "windows"
+        spec.start_grace = START_GRACE
         return resource.new(spec, options)
     end
     local unit = commands.unit_name(name)

@@ -44,7 +44,10 @@ container.new = require("origin").track("container.new", container.new)
 ---@return Resource
 function container.compose(options)
     resource.check_keys("container.compose", options, "directory, name, runtime, …")
-    local directory = type(options.directory) == "string" and options.directory:match "^(/.*[^/])/*$"
+    local directory
+    if type(options.directory) == "string" then
+        directory = options.directory:match "^(/.*[^/])/*$"
+    end
     if not directory or directory:find "%.ya?ml$" then
         error("compose: directory must be the absolute path of the directory that has the Compose file", 0)
     end

@@ -25,19 +25,32 @@ local EVERY_MAX      = 2  -- longest probe interval in seconds; suspended writes
 local SETTINGS_EVERY = 30 -- seconds between two checks of the primary's settings
 
 local function run_script(name, node, verb, waiter)
-    local operation, is_query = ("copy:%s.%s"):format(name, verb), verb == "state"
-    return node:exec { timeout = resource.status_timeout, query = is_query and operation or nil,
-        effect = not is_query and operation or nil, housekeeping = not is_query or nil,
-        command = remote.shell(COPY, name, HANDLER, verb, waiter or 0) }
+    local operation = ("copy:%s.%s"):format(name, verb)
+    local request = { command = remote.shell(COPY, name, HANDLER, verb, waiter or 0),
+        timeout = resource.status_timeout }
+    if verb == "state" then
+        request.query = operation
+    else
+        request.effect = operation
+        request.housekeeping = true
+    end
+    return node:exec(request)
 end
 
-local function parse_state(text)
+-- Returns the fields that copy.sh has printed, or nil if it has failed.
+local function parse_state(result)
+    if not result.ok then
+        return nil
+    end
     local state = {}
-    for key, value in text:gmatch "(%l+)=(%S+)" do
+    for key, value in result.out:gmatch "(%l+)=(%S+)" do
         state[key] = value
     end
     state.waiter = math.tointeger(tonumber(state.waiter or ""))
-    return state.waiter and state
+    if not state.waiter then
+        return nil
+    end
+    return state
 end
 
 -- Checks the DRBD settings of the node. The result has the exit code 3 if they are unsafe.
@@ -59,12 +72,23 @@ Copy.__index = Copy
 -- Checks the settings again periodically, but only on the primary.
 function Copy:recheck_settings(node, state)
     if state.role ~= "Primary" then
-        self.unsafe[node], self.checked_at[node] = nil, nil
-    elseif now() - (self.checked_at[node] or -math.huge) >= SETTINGS_EVERY then
-        local result = check_settings(self.name, node)
-        if not result.unknown then
-            self.unsafe[node], self.checked_at[node] = result.code == 3 or nil, now()
-        end
+        self.unsafe[node] = nil
+        self.checked_at[node] = nil
+        return
+    end
+    local checked_at = self.checked_at[node] or -math.huge
+    if now() - checked_at < SETTINGS_EVERY then
+        return
+    end
+    local result = check_settings(self.name, node)
+    if result.unknown then
+        return
+    end
+    self.checked_at[node] = now()
+    if result.code == 3 then
+        self.unsafe[node] = true
+    else
+        self.unsafe[node] = nil
     end
 end
 
@@ -72,19 +96,32 @@ end
 -- `began`. Returns true if this node's replica may be used.
 function Copy:record_current_replica(node, state, began)
     local record = self.list:get_start_record()
-    local only, is_primary = record.only_copy[self.name], state.role == "Primary"
-    local is_mirrored = state.disk == "UpToDate" and state.peer == "UpToDate" and not next(self.unsafe)
+    local only = record.only_copy[self.name]
+    local is_primary = state.role == "Primary"
+    local is_up_to_date = state.disk == "UpToDate"
+
     -- If the active node writes although its replica is recorded as stale, an operator has promoted it by force.
-    local is_current = state.disk == "UpToDate"
-        and ((only or node.name) == node.name or is_primary and node.owns_group and state.suspended == "no")
+    local is_recorded_stale = only ~= nil and only ~= node.name
+    local is_writing = is_primary and node.owns_group and state.suspended == "no"
+    local has_latest_data = not is_recorded_stale or is_writing
+    local is_current = is_up_to_date and has_latest_data
+
     -- Trust a stale node's "UpToDate" only after it has noticed the disconnection, since it reports that before too.
-    if is_mirrored and (is_current or self.has_lagged) then
+    local is_trusted = is_current or self.has_lagged
+    local is_mirrored = is_up_to_date and state.peer == "UpToDate" and not next(self.unsafe)
+    if is_mirrored and is_trusted then
         record:set_current_replica(self.name, nil)
         return true
-    elseif is_current and (is_primary or state.waiter ~= 0 and node.owns_group) then
+    end
+
+    local awaits_promotion = state.waiter ~= 0 and node.owns_group
+    local may_write = is_primary or awaits_promotion
+    local reports_lag = state.peer == "none" or not is_up_to_date
+    if is_current and may_write then
         record:set_current_replica(self.name, node.name)
-        self.alone_at, self.has_lagged = now(), false
-    elseif not is_current and began > self.alone_at and (state.peer == "none" or state.disk ~= "UpToDate") then
+        self.alone_at = now()
+        self.has_lagged = false
+    elseif not is_current and began > self.alone_at and reports_lag then
         self.has_lagged = true
     end
     return is_current
@@ -92,27 +129,40 @@ end
 
 -- Resumes a replica that may continue without its peer, or marks a stale replica as outdated.
 function Copy:reconcile_replica(node, state, is_current)
+    if state.peer ~= "none" then
+        return
+    end
     local record = self.list:get_start_record()
     local only = record.only_copy[self.name]
-    if state.peer == "none" and (state.waiter ~= 0 or state.suspended:find "fencing") then
-        local is_allowed = is_current and only == node.name and (node.owns_group or state.role == "Primary")
+    local peer = group.nodes[3 - node.index] -- The two nodes have the indexes 1 and 2.
+    local awaits_baton = state.waiter ~= 0 or state.suspended:find "fencing"
+    if awaits_baton then
+        local may_write = node.owns_group or state.role == "Primary"
+        local is_allowed = is_current and only == node.name and may_write
         if is_allowed then
             record:await_durable()
             log("warning", ("DRBD %s: %s continues without its peer, whose copy is stale from now on")
                 :format(self.name, node.name))
         end
         run_script(self.name, node, is_allowed and "release" or "refuse", state.waiter)
-    elseif only == group.nodes[3 - node.index].name and state.disk == "UpToDate" and state.role == "Secondary"
-        and state.peer == "none" then
+    elseif only == peer.name and state.disk == "UpToDate" and state.role == "Secondary" then
         run_script(self.name, node, "outdate") -- DRBD keeps the outdated mark even if Baton's journal is lost.
     end
+end
+
+function Copy:explain_stale_replica()
+    local writer = self.list:get_start_record().only_copy[self.name]
+    if next(self.unsafe) then
+        return ("the copy may be stale: DRBD lets %s write alone; preflight says why"):format(writer)
+    end
+    return ("the DRBD copy is stale: %s has written data that it lacks"):format(writer)
 end
 
 -- Runs the probe that passes if the node's DRBD replica is up to date.
 function Copy:probe_replica(node)
     local began = now()
     local result = run_script(self.name, node, "state")
-    local state = result.ok and parse_state(result.out)
+    local state = parse_state(result)
     if not state then
         return nil, remote.format_error(result)
     elseif state.handler == "no" then
@@ -126,20 +176,26 @@ function Copy:probe_replica(node)
     elseif state.disk ~= "UpToDate" then
         return false, ("the copy is %s, not UpToDate"):format(state.disk)
     elseif not is_current then
-        return false, (next(self.unsafe) and "the copy may be stale: DRBD lets %s write alone; preflight says why"
-            or "the DRBD copy is stale: %s has written data that it lacks")
-            :format(self.list:get_start_record().only_copy[self.name])
+        return false, self:explain_stale_replica()
+    elseif state.peer == "none" then
+        return true, "the DRBD copy is current; the peer is not connected"
     end
-    return true, state.peer == "none" and "the DRBD copy is current; the peer is not connected" or "the copy is current"
+    return true, "the copy is current"
 end
 
 local function make_replica_probe(list, name)
     local key = "copy_" .. name:lower():gsub("%W", "_")
+    if list.probes[key] then
+        key = key .. #list.required
+    end
     local copy = setmetatable({ name = name, list = list, unsafe = {}, checked_at = {}, alone_at = list.loaded_at },
         Copy)
-    return { [list.probes[key] and key .. #list.required or key] = probe.custom { fall = 2, rise = 1,
+    local replica_probe = probe.custom {
         every = math.min(list.settings.every, EVERY_MAX), timeout = 3 * list.settings.status_deadline,
-        run = function(node) return copy:probe_replica(node) end } }
+        fall = 2, rise = 1,
+        run = function(node) return copy:probe_replica(node) end,
+    }
+    return { [key] = replica_probe }
 end
 
 local function make_settings_check(name)
@@ -165,8 +221,7 @@ function drbd.primary(options)
     if type(name) ~= "string" or not name:find "^%w[%w_.-]*$" then
         error('drbd needs the name of a DRBD resource, such as "books"', 0)
     elseif #group.nodes ~= 2 then
-        error(("drbd %s: the group must have two nodes; "
-            .. "see baton-drbd(7)"):format(name), 0)
+        error(("drbd %s: the group must have two nodes; see baton-drbd(7)"):format(name), 0)
     end
     local r = resource.new({
         kind = "drbd", name = name, system = "linux", sim_name = "service:drbd:" .. name, disk = true,
@@ -188,7 +243,10 @@ function drbd.from_xml(element)
         { start_timeout = "duration", stop_timeout = "duration" })
     options[1] = options.name
     local ok, made = pcall(drbd.primary, options)
-    return ok and made or error(("%s: %s"):format(element.where, made), 0)
+    if not ok then
+        error(("%s: %s"):format(element.where, made), 0)
+    end
+    return made
 end
 
 return drbd

@@ -53,7 +53,8 @@ function iis.list_bindings(node, pool)
     end
     local list, certificates = {}, {}
     for binding, thumbprint in result.out:gmatch "binding (%S*) ?(%x*)" do
-        list[#list + 1], certificates[binding] = binding, thumbprint
+        table.insert(list, binding)
+        certificates[binding] = thumbprint
     end
     return list, certificates
 end

@@ -63,12 +63,14 @@ local function check_ready(r, node)
         return true, "its NLB node is started"
     elseif state == "stopped" then
         return true, ("its NLB node is %s; Baton resumes it at a start"):format(detail:lower())
+    elseif not state then
+        return nil, "can't say: " .. detail
     end
-    local advice = state and advise_on_binding(node, r.interface)
+    local advice = advise_on_binding(node, r.interface)
     if advice then
         return false, detail, advice
     end
-    return nil, "can't say: " .. detail, state and ("on %s: nlb.exe query"):format(node.name)
+    return nil, "can't say: " .. detail, ("on %s: nlb.exe query"):format(node.name)
 end
 
 -- Drains the NLB node for at most `seconds`. The following stop ends the remaining connections.
@@ -102,11 +104,14 @@ end
 ---@return Resource
 function nlb.node(options)
     options = options or {}
-    local interface, drain_s = options.interface or ONLY_INTERFACE, read_drain(options.drain or 0)
+    local interface = options.interface or ONLY_INTERFACE
+    local drain_s = read_drain(options.drain or 0)
     local function make_request(script, effect, method)
         local request = powershell.request(script, interface)
         request.effect = effect
-        request.summary = method and INVOKE .. method
+        if method then
+            request.summary = INVOKE .. method
+        end
         return request
     end
     local r
@@ -115,16 +120,16 @@ function nlb.node(options)
         status_is_proof = true,
         start = make_request(START, "address.add", "Start"), stop = make_request(STOP, "address.delete", "Stop"),
         status = make_request(STATUS), autostart = make_request(AUTOSTART), interface = interface,
-        before_stop = drain_s > 0 and function(node)
-            if node.state == "Active" then -- A failover from an unhealthy node does not drain.
-                drain_connections(r, node, interface, drain_s)
-            end
-        end or nil,
         checks = { { name = "nlb-state", title = "the NLB node can be started and stopped", timeout = 60,
             run = function(node) return check_ready(r, node) end } },
     }, options)
     if drain_s > 0 then
         r.stop_timeout = (r.stop_timeout or 30) + drain_s
+        r.before_stop = function(node)
+            if node.state == "Active" then -- A failover from an unhealthy node does not drain.
+                drain_connections(r, node, interface, drain_s)
+            end
+        end
     end
     return r
 end
@@ -150,11 +155,19 @@ local has_seen_cluster = {}
 ---@return string? mac  the other machine's MAC address; nil if none is seen
 ---@return boolean is_cluster  the cluster answers for the address
 function nlb.find_conflict(_, entry)
-    local result = exec { command = { "sh", "-c", NEIGHBOUR, "sh", entry.ip }, timeout = 3,
-        query = #group.addresses > 1 and ("address:%s.free"):format(entry.ip) or "address.free" }
-    has_seen_cluster[entry.ip] = has_seen_cluster[entry.ip] or result.ok
-    local other = has_seen_cluster[entry.ip] and result.failed and result.code == 1
-    return other and (result.out:match "[%x:]+" or "another machine") or nil, result.ok
+    local query = "address.free"
+    if #group.addresses > 1 then
+        query = ("address:%s.free"):format(entry.ip)
+    end
+    local result = exec { command = { "sh", "-c", NEIGHBOUR, "sh", entry.ip }, timeout = 3, query = query }
+    if result.ok then
+        has_seen_cluster[entry.ip] = true
+    end
+    local mac
+    if has_seen_cluster[entry.ip] and result.failed and result.code == 1 then
+        mac = result.out:match "[%x:]+" or "another machine"
+    end
+    return mac, result.ok
 end
 
 --- Returns a probe of the active node that fails, with the MAC address, if another machine answers for the cluster's
@@ -170,9 +183,10 @@ function nlb.address_probe(spec)
             local mac, is_cluster = nlb.find_conflict(node, entry)
             if mac then
                 return false, ("%s also has the address %s: remove it from that machine"):format(mac, entry.ip)
+            elseif is_cluster then
+                return true, "the cluster answers for " .. entry.ip
             end
-            return true, (is_cluster and "the cluster answers for " or "no other machine is seen with the address ")
-                .. entry.ip
+            return true, "no other machine is seen with the address " .. entry.ip
         end,
     }
     p.role = "neighbour"

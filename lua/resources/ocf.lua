@@ -62,13 +62,33 @@ local WORKS_ALONE = index_words { [true] = "SAPDatabase SAPInstance VirtualDomai
 local DISKS = index_words { [true] = "Filesystem LVM LVM-activate Raid1 ZFS crypt gcp-pd-move iscsi "
     .. "mdraid scsi2reservation sfex vdo-vol" }
 
+local function is_replicated(name, parameters)
+    if name == "pgsql" then
+        local mode = parameters.rep_mode or "none"
+        return mode ~= "none"
+    end
+    return name == "mysql" and parameters.replication_user
+end
+
 -- Returns why the agent needs Pacemaker, if it does.
 local function explain_unsupported_agent(provider, name, parameters)
-    local is_replicated = name == "pgsql" and (parameters.rep_mode or "none") ~= "none"
-        or name == "mysql" and parameters.replication_user
-    local is_known = provider == "heartbeat" or provider == "linbit"
-    return is_known and (is_replicated and REPLICATED or NEEDS_PACEMAKER[name])
-        or provider == "pacemaker" and name ~= "Dummy" and "this OCF agent is a part of Pacemaker"
+    if provider == "pacemaker" and name ~= "Dummy" then
+        return "this OCF agent is a part of Pacemaker"
+    elseif provider ~= "heartbeat" and provider ~= "linbit" then
+        return nil
+    elseif is_replicated(name, parameters) then
+        return REPLICATED
+    end
+    return NEEDS_PACEMAKER[name]
+end
+
+-- Returns the provider and the name of "[ocf:][PROVIDER:]NAME", or nil if the text has another form.
+local function parse_agent(text)
+    text = text:gsub("^ocf:+", "")
+    if not text:find ":" then
+        text = "heartbeat:" .. text
+    end
+    return text:match "^(%w[%w_.-]*):(%w[%w_.-]*)$"
 end
 
 local function encode_environment(options, provider, agent)
@@ -86,7 +106,9 @@ local function encode_environment(options, provider, agent)
     for name, value in pairs(variables) do
         lines[#lines + 1] = ("export %s=%s"):format(name, remote.quote(tostring(value)))
     end
-    lines[#lines + 1] = options.parameter_file and READ_FILE:format(remote.quote(options.parameter_file))
+    if options.parameter_file then
+        table.insert(lines, READ_FILE:format(remote.quote(options.parameter_file)))
+    end
     return to_base64(table.concat(lines, "\n"))
 end
 
@@ -120,7 +142,8 @@ local function may_cause_error(earlier, r, parameters, output)
             return true
         end
     end
-    return earlier.disk and r.disk or earlier.kind == "commands"
+    local are_both_disks = earlier.disk and r.disk
+    return are_both_disks or earlier.kind == "commands"
 end
 
 local function make_validation_check(r, list, command, parameters)
@@ -171,12 +194,12 @@ end
 ---@param options OcfOptions  also the options of resource.new
 ---@return Resource
 function ocf.agent(options)
-    local name, parameters = options.name, options.parameters or {}
+    local name = options.name
+    local parameters = options.parameters or {}
     if type(name) ~= "string" or type(options.agent) ~= "string" then
         error('ocf.agent needs a name and an agent: ocf.agent { name = "data", agent = "Filesystem" }', 2)
     end
-    local provider, agent = options.agent:gsub("^ocf:+", ""):gsub("^[^:]*$", "heartbeat:%0")
-        :match "^(%w[%w_.-]*):(%w[%w_.-]*)$"
+    local provider, agent = parse_agent(options.agent)
     if not agent then
         error(('ocf %s: %q is not an agent, such as "Filesystem" or "PROVIDER:NAME"'):format(name, options.agent), 0)
     end
@@ -193,15 +216,21 @@ function ocf.agent(options)
         return remote.shell(script, commands.unit_name(name), environment, path, PARSER, interval,
             hash_fnv1a(environment))
     end
+    local directory
+    if agent == "Filesystem" and parameters.directory then
+        directory = parameters.directory:gsub("(.)/+$", "%1")
+    end
     return resource.new({
-        kind = "ocf", name = name, system = "linux", disk = DISKS[agent], tripwire = true,
-        directory = agent == "Filesystem" and parameters.directory and parameters.directory:gsub("(.)/+$", "%1") or nil,
+        kind = "ocf", name = name, system = "linux", disk = DISKS[agent], tripwire = true, directory = directory,
         start = { command = make_agent_command(START), summary = ("%s start  # %s"):format(path, name) },
         stop = { command = make_agent_command(STOP), summary = ("%s stop  # %s"):format(path, name) },
         kill = make_agent_command(KILL), status = make_agent_command(STATUS),
         checks = function(r, list)
-            return { make_validation_check(r, list, make_agent_command(VALIDATE), parameters),
-                r.directory and make_fstab_check(r) }
+            local checks = { make_validation_check(r, list, make_agent_command(VALIDATE), parameters) }
+            if r.directory then
+                table.insert(checks, make_fstab_check(r))
+            end
+            return checks
         end,
     }, options)
 end
@@ -215,7 +244,10 @@ function ocf.from_xml(element)
         { name = "string!", agent = "string!", interval = "duration", parameter_file = "string" })
     options.parameters = element.settings
     local ok, made = pcall(ocf.agent, options)
-    return ok and made or error(("%s: %s"):format(element.where, made), 0)
+    if not ok then
+        error(("%s: %s"):format(element.where, made), 0)
+    end
+    return made
 end
 
 return ocf

@@ -12,10 +12,17 @@ local VERBS = { "start", "stop", "kill", "status" }
 local builders = {}
 local origin_of = {} -- by the argument list of a command
 
+-- Returns the options as the journal stores them. Of the probes, only their presence is kept.
 local function copy_options(options)
+    if type(options) ~= "table" then
+        return options
+    end
     local copy = {}
     for key, value in pairs(options) do
-        copy[key] = key == "probes" and {} or value
+        copy[key] = value
+    end
+    if copy.probes ~= nil then
+        copy.probes = {}
     end
     return copy
 end
@@ -28,7 +35,7 @@ function origin.track(builder, build)
     builders[builder] = build
     return function(options)
         local r = build(options)
-        local noted = { builder = builder, options = type(options) == "table" and copy_options(options) or options }
+        local noted = { builder = builder, options = copy_options(options) }
         for _, verb in ipairs(VERBS) do
             origin_of[r[verb].command] = noted
         end
@@ -43,7 +50,8 @@ function origin.find(r)
     local found
     for _, verb in ipairs(VERBS) do
         local noted = type(r[verb]) == "table" and origin_of[r[verb].command]
-        if not noted or noted ~= (found or noted) then
+        local differs = found and noted ~= found
+        if not noted or differs then
             return nil
         end
         found = noted
@@ -56,12 +64,13 @@ end
 ---@param definition table  see RECORDED in start_record.lua
 function origin.refresh(definition)
     local build = definition.origin and builders[definition.origin.builder]
-    if build then
-        local is_built, r = pcall(build, definition.origin.options)
-        if is_built then
-            for _, verb in ipairs(VERBS) do
-                definition[verb] = r[verb]
-            end
+    if not build then
+        return
+    end
+    local is_built, r = pcall(build, definition.origin.options)
+    if is_built then
+        for _, verb in ipairs(VERBS) do
+            definition[verb] = r[verb]
         end
     end
 end

@@ -44,7 +44,7 @@ function postfix.master_probe(spec)
     local overdue = duration.to_seconds(spec.overdue, "postfix.master_probe: overdue")
     local request = { command = remote.shell(MASTER, spec.config or "/etc/postfix"), timeout = 3,
         query = "service:postfix.awake" }
-    return probe.custom { on = "active", timeout = 4, fall = 2, rise = 1, pure = true, run = function(node)
+    local function run(node)
         local smtp = node[spec.smtp]
         local checksum
         if smtp.status == "ok" and smtp.seen_for > overdue then
@@ -55,7 +55,8 @@ function postfix.master_probe(spec)
             checksum = 1 + tonumber(result.out:match "^%d+" or result.code) % 1000000
         end
         return true, "no sign of a dead master process", checksum
-    end }
+    end
+    return probe.custom { on = "active", timeout = 4, fall = 2, rise = 1, pure = true, run = run }
 end
 
 return postfix

@@ -179,7 +179,8 @@ function resource.new(spec, options)
     r.stop = normalize_command(r.stop, r.sim_name .. ".stop")
     r.kill = normalize_command(r.kill, r.sim_name .. ".kill") or r.stop
     r.recycle = normalize_command(r.recycle, r.sim_name .. ".restart")
-    r.status, r.explain = normalize_command(r.status), normalize_command(r.explain)
+    r.status = normalize_command(r.status)
+    r.explain = normalize_command(r.explain)
     return setmetatable(r, Resource)
 end
 
@@ -192,8 +193,9 @@ function resource.check_keys(what, options, keys)
     if type(options) ~= "table" then
         error(("%s takes a table, not a %s; write %s { key = value }"):format(what, type(options), what), 0)
     end
+    local delimited = ", " .. keys .. ","
     for key in pairs(options) do
-        if type(key) == "string" and not (", " .. keys .. ","):find(", " .. key .. ",", 1, true) then
+        if type(key) == "string" and not delimited:find(", " .. key .. ",", 1, true) then
             error(("%s has no key '%s'; there are: %s"):format(what, key, keys), 0)
         end
     end
@@ -235,7 +237,8 @@ function resource.read_attributes(element, types, common)
     local function raise_xml_error(text, ...)
         error(("%s: <%s>: %s"):format(element.where, element.tag, text:format(...)), 0)
     end
-    local known, options = tables.merge({}, common or COMMON_ATTRIBUTES), {}
+    local known = tables.merge({}, common or COMMON_ATTRIBUTES)
+    local options = {}
     for key, wanted in pairs(types) do
         known[key] = wanted:match "%l+"
     end
@@ -299,7 +302,8 @@ end
 ---@return string? state  nil: the node does not answer
 ---@return string detail
 function resource.await_status(r, node)
-    local ends = now() + (remote.is_windows(node) and LOGIN_TIME or 0)
+    local patience = remote.is_windows(node) and LOGIN_TIME or 0
+    local ends = now() + patience
     while true do
         local began = now()
         local state, detail = resource.status(r, node)
@@ -364,7 +368,8 @@ end
 -- During the first `reuse_for` seconds, the status "running" is not requested again.
 local function poll_status(r, node, status, reuse_for, evaluate)
     local began = now()
-    local answered, why = began, nil
+    local answered = began
+    local why
     while true do
         if not status then
             status, why = request_status(r, node)
@@ -390,11 +395,15 @@ local function poll_status(r, node, status, reuse_for, evaluate)
 end
 
 local function explain_start_failure(r, node, otherwise)
-    local result = r.explain and resource_command.send(r, "explain", node, 3)
-    if not (result and result.ok and result.out:find "%S") then
+    if not r.explain then
         return otherwise
     end
-    return (result.out:match "^%s*(.-)%s*$":gsub("%s*\n%s*", " | "))
+    local result = resource_command.send(r, "explain", node, 3)
+    if not (result.ok and result.out:find "%S") then
+        return otherwise
+    end
+    local trimmed = result.out:match "^%s*(.-)%s*$"
+    return (trimmed:gsub("%s*\n%s*", " | "))
 end
 
 local function call_with_timeout(timeout, operation, ...)
@@ -405,7 +414,8 @@ local function call_with_timeout(timeout, operation, ...)
     return outcome[1], outcome[2]
 end
 
--- The command may delete a lock, so it runs only while nothing of the resource is left. Results: as of resource.start.
+-- Runs the before-start command, but only if the resource is stopped, because the command may delete a lock. Returns
+-- the same as resource.start.
 local function run_before_start(r, node, timeout)
     local status, why = request_status(r, node)
     if not status then
@@ -431,9 +441,11 @@ function resource.start(r, node, timeout, is_ready)
         timeout = r.start_timeout or resource.DEFAULT_TIMEOUT
         return call_with_timeout(timeout, resource.start, r, node, timeout, is_ready)
     end
-    local hooks = r.start_hook and hook(r.start_hook).run(node)
-    if hooks and not hooks.ok then
-        return false, ("the hook %s has failed: %s"):format(r.start_hook, hooks.detail)
+    if r.start_hook then
+        local hooks = hook(r.start_hook).run(node)
+        if not hooks.ok then
+            return false, ("the hook %s has failed: %s"):format(r.start_hook, hooks.detail)
+        end
     end
     if r.before_start then
         local done, why = run_before_start(r, node, timeout)
@@ -457,13 +469,13 @@ function resource.start(r, node, timeout, is_ready)
         local is_down = status.state == "failed" or status.state == "stopped"
         local has_died = is_down and now() >= grace_until
         if has_died or not sent then
-            return false, explain_start_failure(r, node,
-                why or ("%s is %s after Baton started it: %s"):format(r.name, status.state, status.detail))
+            local reason = why or ("%s is %s after Baton started it: %s"):format(r.name, status.state, status.detail)
+            return false, explain_start_failure(r, node, reason)
         end
     end)
 end
 
--- Runs the command `verb`, which is "stop" or "kill", and waits until an exclusive resource has stopped.
+-- Runs the command `verb`, which is "stop", "kill" or "recycle", and waits until an exclusive resource has stopped.
 local function terminate(verb, r, node, timeout)
     local sent, why, first = run_command(r, verb, node, timeout)
     if sent == nil or not r.exclusive then

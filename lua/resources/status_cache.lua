@@ -11,7 +11,8 @@ local status_request   = require "status_request"
 
 local status_cache = {}
 
-local AGE_MAX = 3600 -- seconds; a random part of it, so that the full checks of many groups don't coincide
+-- Seconds. Each entry lasts a random 50 to 100 % of this time, so that the full checks of many groups don't coincide.
+local AGE_MAX = 3600
 local UNCONFIRMED_MAX = 20 -- seconds; see shows_nothing
 
 ---@class Watch  what the fingerprint must cover to show that a response is outdated
@@ -158,13 +159,15 @@ function status_cache.make_requester(items, addresses)
     end
 
     return function(node, timeout, reuse_since)
-        local entry, began = entries[node], now()
+        local entry = entries[node]
+        local began = now()
         local may_reuse = reuse_since ~= nil
         local fingerprint, is_unchanged
         if entry and may_reuse and reuse_since < math.huge then
             local result = entry.poll(entry.is_confirmed and entry.fingerprint)
             if not result then
-                fingerprint, is_unchanged = entry.fingerprint, true
+                fingerprint = entry.fingerprint
+                is_unchanged = true
             elseif result.unknown then
                 return nil, result
             else

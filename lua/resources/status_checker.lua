@@ -15,7 +15,10 @@ local status_checker = {}
 ---@field requested_at number?  when the node was asked, which is earlier for a cached response
 
 local function parse_status(r, node, text)
-    local status = r.parse and r.parse(text)
+    local status
+    if r.parse then
+        status = r.parse(text)
+    end
     status = status or status_request.parse_line(text)
     if not status then
         return { state = "unknown", detail = "the status command has failed: " .. text:gsub("\n", "; ") }
@@ -130,10 +133,13 @@ end
 local function parse_answer(list, plan, node, answer, on_found)
     local statuses = { ports = {}, requested_at = answer.requested_at }
     for number, item in ipairs(plan.items) do
-        local text, i = answer[number] or "no output", plan.indexes[number]
+        local text = answer[number] or "no output"
+        local i = plan.indexes[number]
         if i then
             statuses[i] = parse_status(list[i], node, text)
-            report_found(list[i].exclusive and on_found, statuses[i])
+            if list[i].exclusive then
+                report_found(on_found, statuses[i])
+            end
         else
             local status = status_request.parse_line(text) or { state = "unknown", detail = text:match "[^\n]*" }
             if item.port then
@@ -148,10 +154,11 @@ local function parse_answer(list, plan, node, answer, on_found)
 end
 
 -- Returns true if the statuses follow from the response alone, and leave nothing to examine: each resource runs, or is
--- stopped and has no listener. What a crash means depends on the node's role.
+-- stopped and has no listener. A crashed resource is never settled, because its state depends on the node's role.
 local function is_settled(list, plan, answer, statuses)
     for i, r in ipairs(list) do
-        local status, port = statuses[i], statuses.ports[r.port]
+        local status = statuses[i]
+        local port = statuses.ports[r.port]
         local is_in_answer = answer[r] ~= nil or tables.contains(plan.indexes, i)
         local has_free_port = not port or port.state == "stopped"
         local is_stopped = status.state == "stopped" and has_free_port
@@ -197,7 +204,9 @@ function status_checker.new(list, ports)
             if statuses[i].unstarted then
                 infer_stopped(statuses, i)
             end
-            report_found(r.exclusive and on_found, statuses[i])
+            if r.exclusive then
+                report_found(on_found, statuses[i])
+            end
         end
         if answer and reuse_since and is_settled(list, plan, answer, statuses) then
             answer.statuses = statuses

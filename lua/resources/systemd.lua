@@ -23,26 +23,43 @@ local EXPLAIN = SERVICE .. JOURNAL .. script_file "systemd/explain.sh"
 --- The status and kill scripts for the unit $1, for other resource kinds whose processes run in a unit.
 systemd.scripts = { status = STATUS, kill = KILL }
 
+local function decode_hex(digits)
+    return string.char(tonumber(digits, 16))
+end
+
+-- Returns the mount point that the name of a .mount unit encodes (see systemd-escape(1)), or nil for another unit.
+local function find_mount_point(unit)
+    local escaped = unit:match "^(.*)%.mount$"
+    if not escaped then
+        return nil
+    end
+    local path = escaped:gsub("%-", "/")
+    return "/" .. path:gsub("\\x(%x%x)", decode_hex)
+end
+
 --- Returns the resource for a unit: `systemd.unit { "postgresql@15-main", port = 5432 }`.
 ---@param options string|{ [1]: string, name?: string }  the unit, and the options of resource.new. name: the resource's
 ---   name in the status (default: the unit)
 ---@return Resource
 function systemd.unit(options)
-    options = type(options) == "string" and { options } or options
+    if type(options) == "string" then
+        options = { options }
+    end
     local unit = type(options) == "table" and options[1]
     if type(unit) ~= "string" then
         error('systemd.unit needs the name of a unit: systemd.unit { "postgresql.service" }', 0)
     end
     resource.check_keys("systemd.unit", options, "name, …")
-    local mount = unit:match "^(.*)%.mount$"
-    local directory = mount and "/" .. mount:gsub("%-", "/"):gsub("\\x(%x%x)", function(hex)
-        return string.char(tonumber(hex, 16))
-    end)
+    local directory = find_mount_point(unit)
+    local is_disk -- nil, not false, for other units: the start record compares this field
+    if directory then
+        is_disk = true
+    end
     local function make_command(verb, script)
         return { command = remote.shell(script, unit), summary = ("systemctl %s %s"):format(verb, unit) }
     end
     return resource.new({
-        kind = "unit", name = options.name or unit, system = "linux", unit = unit, disk = mount and true,
+        kind = "unit", name = options.name or unit, system = "linux", unit = unit, disk = is_disk,
         directory = directory, status_is_proof = true,
         start = make_command("start", START), stop = make_command("stop", STOP), kill = make_command("kill", KILL),
         status = remote.shell(STATUS, unit), explain = { command = remote.shell(EXPLAIN, unit), query = "journal" },

@@ -14,20 +14,30 @@ local BATCH = script_file "windows/status.ps1"
 local LISTENER = script_file "windows/listener.ps1"
 local BOOT = script_file "windows_watcher/state.ps1" .. "\n" .. script_file "windows/boot.ps1"
 
+local function make_item_command(item)
+    if item.command then
+        return item.command
+    elseif item.port then
+        return powershell.request(LISTENER, item.port).command
+    end
+    return powershell.request(BOOT, group.name).command
+end
+
 --- Builds one request for all status checks of a Windows node; see status_request.lua. The status scripts run inside
 --- this request, so they must end with `return` or `throw`, never with `exit`.
 ---@param items StatusItem[]
 ---@return table request
 function windows.status_request(items)
-    local scripts, on_share = {}, nil
+    local scripts = {}
+    local on_share
     for i, item in ipairs(items) do
-        local command = item.command
-            or powershell.request(item.port and LISTENER or BOOT, item.port or group.name).command
+        local command = make_item_command(item)
         if command[2] ~= "-Command" then
             error(("the status command of %s can't run on Windows: build it with powershell.request")
                 :format(item.sim_name), 0)
         end
-        scripts[i], on_share = powershell.quote(command[3]), on_share or item.share
+        scripts[i] = powershell.quote(command[3])
+        on_share = on_share or item.share
     end
     local request = powershell.request(BATCH)
     request.command[3] = ("$checks = @(%s)\n%s"):format(table.concat(scripts, ", "), request.command[3])
@@ -50,8 +60,10 @@ function windows.address(entry)
     local sim_name = #group.addresses > 1 and "address:" .. entry.ip or "address"
     local function make_address_request(script, verb, cmdlet)
         local request = powershell.request(script, entry.ip, entry.interface, entry.cidr:match "%d+$")
-        request.effect = verb and sim_name .. "." .. verb
-        request.summary = cmdlet and cmdlet .. " " .. entry.ip
+        if verb then
+            request.effect = sim_name .. "." .. verb
+            request.summary = cmdlet .. " " .. entry.ip
+        end
         return request
     end
     return resource.new {
@@ -96,43 +108,44 @@ end
 local function check_recovery_actions(node, facts)
     local actions = facts.recovery or ""
     if actions:find "[23]" then
-        return false, ("a recovery action of %s %s, even after Baton has killed the service")
-            :format(facts.name, actions:find "2" and "restarts the computer" or "runs a program"),
-            ('on %s, in cmd.exe: sc.exe failure "%s" reset= 0 actions= ""'):format(node.name, facts.name)
+        local effect = actions:find "2" and "restarts the computer" or "runs a program"
+        local detail = ("a recovery action of %s %s, even after Baton has killed the service")
+            :format(facts.name, effect)
+        local advice = ('on %s, in cmd.exe: sc.exe failure "%s" reset= 0 actions= ""'):format(node.name, facts.name)
+        return false, detail, advice
+    elseif actions:find "1" then
+        return true, ("Windows restarts %s after a crash; Baton disables it before each stop"):format(facts.name)
     end
-    return true, actions:find "1" and ("Windows restarts %s after a crash; Baton disables it before each stop")
-        :format(facts.name) or "the Windows service has no recovery action"
+    return true, "the Windows service has no recovery action"
+end
+
+-- Runs a check for each Windows service of the group, and stops at the first service that does not pass. Waits.
+local function check_services(list, node, check_service)
+    local passed, detail, advice
+    for _, r in ipairs(list) do
+        if r.kind == "service" then
+            local facts, why, is_missing = windows.read_service(node, r.name)
+            if is_missing then
+                return false, why, ("on %s: install the service; Get-Service lists the names"):format(node.name)
+            elseif not facts then
+                return nil, why
+            end
+            passed, detail, advice = check_service(node, facts)
+            if not passed then
+                break
+            end
+        end
+    end
+    return passed, detail, advice
 end
 
 -- Returns the preflight checks for Windows services. Each check covers all services of the group.
 local function make_service_checks(_, list)
-    local function make_combined_check(check_service)
-        return function(node)
-            local passed, detail, advice
-            for _, r in ipairs(list) do
-                if r.kind == "service" then
-                    local facts, why, is_missing = windows.read_service(node, r.name)
-                    if not facts then
-                        if is_missing then
-                            return false, why, ("on %s: install the service; "
-                                .. "Get-Service lists the names"):format(node.name)
-                        end
-                        return nil, why
-                    end
-                    passed, detail, advice = check_service(node, facts)
-                    if not passed then
-                        break
-                    end
-                end
-            end
-            return passed, detail, advice
-        end
-    end
     return {
         { name = "autostart", title = "the service does not start by itself", timeout = 60,
-            run = make_combined_check(check_start_type) },
+            run = function(node) return check_services(list, node, check_start_type) end },
         { name = "recovery", title = "no Windows recovery action undoes a stop", timeout = 60,
-            run = make_combined_check(check_recovery_actions) },
+            run = function(node) return check_services(list, node, check_recovery_actions) end },
     }
 end
 
@@ -246,7 +259,8 @@ try {
 
 -- Prints the time in ticks (100 ns since the year 1), a format that does not depend on the locale.
 local CLOCK = "Write-Output ([DateTime]::UtcNow.Ticks)"
-local TICKS_OF_1970, TICKS = 621355968000000000, 10000000
+local TICKS_OF_1970 = 621355968000000000
+local TICKS_PER_SECOND = 10000000
 
 --- Builds the request of probe.share for a Windows node.
 ---@param path string  "\\NAS01\SmarterMail"
@@ -254,7 +268,8 @@ local TICKS_OF_1970, TICKS = 621355968000000000, 10000000
 ---@return table request
 function windows.share_request(path, timeout)
     local request = powershell.request(SHARE, path)
-    request.timeout, request.query = timeout, "share.ok"
+    request.timeout = timeout
+    request.query = "share.ok"
     return request
 end
 
@@ -271,44 +286,75 @@ end
 ---@param node Node
 ---@return integer[]
 function windows.login_ports(node)
-    local port = node.login_port or node.transport == "winrm" and math.tointeger(param.winrm_port)
-    return port and { port } or node.transport == "winrm" and { 5985, 5986 } or { 22 }
+    if node.login_port then
+        return { node.login_port }
+    elseif node.transport ~= "winrm" then
+        return { 22 }
+    end
+    local configured = math.tointeger(param.winrm_port)
+    if configured then
+        return { configured }
+    end
+    return { 5985, 5986 }
+end
+
+-- Returns the login port if all nodes have the same single one, or else nil.
+local function find_common_login_port()
+    local common
+    for _, node in ipairs(group.nodes) do
+        for _, port in ipairs(windows.login_ports(node)) do
+            if common and port ~= common then
+                return nil
+            end
+            common = port
+        end
+    end
+    return common
+end
+
+-- Returns the result of the first port that accepts a connection, or else the first failure. Waits.
+local function connect_to_any(node, ports, timeout)
+    local first_failure
+    for _, port in ipairs(ports) do
+        local result = tcp { host = node.address, port = port, timeout = timeout }
+        if result.ok then
+            return result
+        end
+        first_failure = first_failure or result
+    end
+    return first_failure
 end
 
 --- Returns a probe that checks that each Windows server accepts WinRM connections, or that its sshd answers.
 ---@param spec ProbeOptions|{ port?: integer }  port: the WinRM port; by default that of each node's <winrm>
 ---@return Probe
 function windows.login_probe(spec)
-    local ports, distinct, by_ssh = {}, 0, 0
+    local by_ssh = 0
     for _, node in ipairs(group.nodes) do
-        by_ssh = by_ssh + (node.transport == "ssh-powershell" and 1 or 0)
-        for _, port in ipairs(windows.login_ports(node)) do
-            distinct, ports[port] = distinct + (ports[port] and 0 or 1), true
+        if node.transport == "ssh-powershell" then
+            by_ssh = by_ssh + 1
         end
     end
-    local timeout, winrm_port = spec.timeout, spec.port
-    if by_ssh == 0 and (winrm_port or distinct == 1) then
-        spec.port = winrm_port or next(ports)
+    local winrm_port = spec.port
+    local common_port = winrm_port or find_common_login_port()
+    if by_ssh == 0 and common_port then
+        spec.port = common_port
         return probe.tcp(spec)
     end
     spec.port = nil
     if by_ssh == #group.nodes then
         return probe.ssh(spec)
     end
-    spec.pure, spec.timeout = true, 2 * timeout + 0.1
+    local timeout = spec.timeout
+    spec.timeout = 2 * timeout + 0.1
+    spec.pure = true
     spec.run = function(node)
         if node.transport == "ssh-powershell" then
             return ssh { node = node, timeout = timeout, response_timeout = 2 * timeout }
+        elseif winrm_port then
+            return connect_to_any(node, { winrm_port }, timeout)
         end
-        local first
-        for _, port in ipairs(winrm_port and { winrm_port } or windows.login_ports(node)) do
-            local result = tcp { host = node.address, port = port, timeout = timeout }
-            if result.ok then
-                return result
-            end
-            first = first or result
-        end
-        return first
+        return connect_to_any(node, windows.login_ports(node), timeout)
     end
     return probe.custom(spec)
 end
@@ -324,7 +370,7 @@ function windows.read_clock(node, timeout)
     if not time then
         return nil, result.detail
     elseif time > TICKS_OF_1970 then
-        time = (time - TICKS_OF_1970) / TICKS
+        time = (time - TICKS_OF_1970) / TICKS_PER_SECOND
     end
     return time
 end

@@ -24,7 +24,8 @@ end
 ---@param owner table  a policy, a transition or a repair
 ---@return table
 function conditions.merge(source, inherited, owner)
-    local merged, own = tables.merge({}, inherited or {}), owner.only_if
+    local merged = tables.merge({}, inherited or {})
+    local own = owner.only_if
     if own == false then
         source.refuse(owner, "only_if = false is unclear: remove a condition with only_if = { NAME = false }, and a "
             .. "move or a repair with NAME = false")

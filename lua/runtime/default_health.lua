@@ -10,9 +10,10 @@ local default_health = {}
 
 local IS_UNDECIDED = tables.to_set { "waiting", "starting", "suspect" }
 
--- Returns the probes of the node itself. They count against it only if they have failed, and not on all nodes.
+-- Returns the probes of the node itself. Such a probe makes a node unhealthy if it fails there, but not on all nodes.
 local function list_node_probes(list)
-    local has_other_use, names = tables.to_set(tables.join(list.own, list.required, { list.login })), {}
+    local has_other_use = tables.to_set(tables.join(list.own, list.required, { list.login }))
+    local names = {}
     for name, p in pairs(list.probes) do
         if not has_other_use[name] and not p.warn_only and p.role ~= "uplink" then
             table.insert(names, name)
@@ -34,7 +35,8 @@ local function affects_health(list, node, name)
     return not list.unproven[name] or list:has_ever_passed(name)
 end
 
--- Adds a resource's probes to the argument of health.needs. Those of a working resource can only lack a result.
+-- Adds a resource's probes to `spec`, the argument of health.needs. A failed probe is left out if it is not trusted, or
+-- if the engine judges the resource to be working.
 local function add_resource_probes(list, node, r, is_working, spec)
     for _, name in ipairs(r.probe_names) do
         local kind = list.probes[name].kind

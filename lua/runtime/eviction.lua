@@ -77,12 +77,17 @@ function eviction.make_stop(list, i, stop)
             return resource[verb](r, node, timeout)
         end
         local sudo, command = split_sudo(request.command)
-        local wrapper = { "sh", "-c", EVICT, "sh", format_paths(list, node), is_unit and r.unit or "",
+        local unit = is_unit and r.unit or ""
+        local wrapper = { "sh", "-c", EVICT, "sh", format_paths(list, node), unit,
             format_listener_kill(list, list[i], node) }
         request = tables.merge({}, request)
         request.command = tables.join(sudo, wrapper, command)
-        request.effect, request.summary = r[verb].effect, r[verb].summary
-        return resource.kill(tables.merge(tables.merge({}, r), { kill = request, original = r }), node, timeout)
+        request.effect = r[verb].effect
+        request.summary = r[verb].summary
+        local evicted = tables.merge({}, r)
+        evicted.kill = request
+        evicted.original = r
+        return resource.kill(evicted, node, timeout)
     end
 end
 

@@ -50,16 +50,17 @@ end
 
 -- Announces all addresses. Continues after a failed announcement, unless the node does not answer.
 local function announce_addresses(node)
-    local all, first_why = true, nil
+    local all_done = true
+    local first_why
     for _, entry in ipairs(own) do
         local done, why = remote.to_outcome(send_address_request(node, "announce", entry, 10), "announce")
         if done == nil then
             return nil, why
         end
-        all = all and done
+        all_done = all_done and done
         first_why = first_why or why
     end
-    return all, first_why
+    return all_done, first_why
 end
 
 -- Returns the MAC address of another machine that answers for the address; nil if there is none or the check failed.

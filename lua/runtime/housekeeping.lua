@@ -85,7 +85,8 @@ end
 ---@param periodic? boolean  no decision waits for the status
 function housekeeping.submit(list, node, status, periodic)
     local entry = inbox[node]
-    entry.status, entry.periodic = status, periodic
+    entry.status = status
+    entry.periodic = periodic
     if not status then
         node_hooks.forget(node)
     elseif list.self_fence and status.shows_watcher then

@@ -29,7 +29,8 @@ end
 
 -- Returns the ping request for the gateway, and a function for each ping host that returns whether it answers.
 local function prepare_pings(timeout)
-    local names, jobs, gateway = {}, {}, nil
+    local names, jobs = {}, {}
+    local gateway
     if group.gateway then
         if #group.ping_hosts > 0 then
             timeout = timeout / 2 -- leave time for the ping hosts
@@ -57,7 +58,8 @@ local function ping_targets(targets)
     elseif not gateway and #targets.names == 0 then
         return true, "no gateway or ping host is configured"
     end
-    local reached, answers = {}, { parallel(table.unpack(targets.jobs)) }
+    local answers = { parallel(table.unpack(targets.jobs)) }
+    local reached = {}
     for i, name in ipairs(targets.names) do
         if answers[i] then
             reached[#reached + 1] = name
@@ -141,11 +143,12 @@ end
 
 -- Returns true if the failures of the active node date from a time at which the controller's network worked.
 local function are_failures_credible(active_node, name, heartbeat)
-    local uplink, failed = active_node[name], active_node.failed_probes
+    local uplink = active_node[name]
+    local failed = active_node.failed_probes
     if uplink.status ~= "ok" then
         return true
     elseif #failed == 0 then
-        -- Another node's word discards the failed probes, but the silence lasts until the server's own next answer.
+        -- A probe passes if another node reaches the service, but the server counts as silent until it answers Baton.
         if active_node.silent and uplink.since_for < ANSWER_WAIT then
             return false, ("the controller may have been cut off: waiting for %s to answer"):format(active_node.name)
         end

@@ -28,7 +28,8 @@ end
 
 local function send_request(list, r, node, action, fields)
     if remote.is_windows(node) then
-        return powershell.run(node, fields, ON_WINDOWS, r.kind == "service" and r.name or "", r.port)
+        local service = r.kind == "service" and r.name or ""
+        return powershell.run(node, fields, ON_WINDOWS, service, r.port)
     end
     fields.command = tables.join(listeners.make_command(list, r, node), { action })
     return node:exec(fields)
@@ -55,7 +56,7 @@ end
 ---@param timeout number  seconds
 ---@return Result
 function listeners.stop(list, r, node, kill, timeout)
-    if remote.is_windows(node) then -- Only a process of the Windows service is an instance there.
+    if remote.is_windows(node) then -- On Windows, only a process of the Windows service counts as an instance.
         return node:exec { command = r.kill.command, timeout = timeout, effect = r.sim_name .. ".evict" }
     end
     return send_request(list, r, node, kill and "kill" or "stop",

@@ -78,14 +78,16 @@ end
 
 local has_reported = {} -- by node
 
--- A service that ran before its group was created may not have the floating address yet. That address is not lost.
+-- A service that ran before its group was created may not have the floating address yet. Marks such an address as newly
+-- configured, so that it is added and does not count as a failure.
 local function find_new_addresses(list, node, report)
     local is_first_report = not has_reported[node] and not list:get_start_record().is_restored
     has_reported[node] = true
     if not is_first_report then
         return
     end
-    local missing, serves = {}, false
+    local missing = {}
+    local serves = false
     for i, r in ipairs(list) do
         if r.address and report[i].state == "stopped" then
             table.insert(missing, i)
@@ -104,8 +106,10 @@ end
 
 -- Marks the newly configured resources that are stopped, if all others run on the node.
 local function mark_added(list, node, report)
-    local added, stopped = list.added[node], {}
-    local serves, has_gap = false, report.listener ~= nil
+    local added = list.added[node]
+    local stopped = {}
+    local serves = false
+    local has_gap = report.listener ~= nil
     for i, r in ipairs(list) do
         local state = report[i].state
         if state ~= "stopped" and state ~= "unknown" then
@@ -124,7 +128,8 @@ local function mark_added(list, node, report)
         return
     end
     for _, i in ipairs(stopped) do
-        local detail, other = "added to the configuration, not started yet", list:find_conflicting_node(node, i)
+        local detail = "added to the configuration, not started yet"
+        local other = list:find_conflicting_node(node, i)
         if other then
             detail = ("%s: it may still run on %s"):format(detail, other.name)
         end
@@ -215,7 +220,7 @@ local function is_repeatable(list, node, report)
     return report.shows_watcher and not has_changing_field
 end
 
--- Waits.
+-- Turns the result of a status checker into a NodeStatus. Waits.
 local function build_report(list, node, statuses, old, periodic, began)
     local record = list:get_start_record()
     serial = serial + 1
@@ -249,7 +254,8 @@ end
 ---@return NodeStatus? report
 ---@return string? why  the error, if the node has not answered
 function node_report.fetch(list, node, periodic)
-    local began, record = now(), list:get_start_record()
+    local began = now()
+    local record = list:get_start_record()
     local old = record.old[node]
     periodic = periodic and not old
     local statuses, why = run_checker(list, node, old, periodic, began)

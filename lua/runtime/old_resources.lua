@@ -25,7 +25,8 @@ local SEVERITY = { running = 1, starting = 2, stopped = 3, stopping = 4, failed 
 
 local MERGED_FIELDS = { "started", "job", "package_lock", "stopped_by_job", "crashed", "lost_processes" }
 
--- Resource fields ignored when comparing configurations: two are only for the simulator; a new port applies at once.
+-- The fields that are ignored when two configurations of a resource are compared. A new port applies at once, and the
+-- other fields do not change what runs on the node.
 local NOT_COMPARED = { sim_name = true, effect = true, summary = true, own_port = true, origin = true }
 
 local UNKNOWN_MAX = 60 -- seconds for which an old resource in an unknown state is still checked on a stopped node
@@ -103,19 +104,24 @@ end
 
 -- Detects whether the configured resources were reordered or replaced. Returns the indexes of those also recorded.
 function Old:detect_rearrangement()
-    local matched, count, last, removed = {}, 0, 0, false
+    local matched = {}
+    local count = 0
+    local last_index = 0
+    local has_removed = false
     self.reordered = false
     for _, entry in ipairs(self.entries) do
         if entry.index and not entry.ended then
-            self.reordered = self.reordered or entry.index < last
+            if entry.index < last_index then
+                self.reordered = true
+            end
             matched[entry.index] = true
             count = count + 1
-            last = entry.index
+            last_index = entry.index
         elseif not entry.ended then
-            removed = true
+            has_removed = true
         end
     end
-    local is_exchanged = removed and count < #self.list
+    local is_exchanged = has_removed and count < #self.list
     self.replaced = self.reordered or is_exchanged
     return matched
 end
@@ -135,6 +141,7 @@ function Old:find_nearest_exclusive(first)
     return found
 end
 
+-- Assigns each entry to a slot. Returns the set of the indexes of the configured resources that are also recorded.
 function Old:map_resources()
     local matched = self:detect_rearrangement()
     local cursor = 0
@@ -183,7 +190,8 @@ function Old:merge_lists()
             table.insert(slot, previous)
         end
     end
-    if self.reordered or find_first(self.entries, function(entry) return not entry.is_current end) then
+    local has_old_entry = find_first(self.entries, function(entry) return not entry.is_current end)
+    if self.reordered or has_old_entry then
         return self
     end
     return nil
@@ -229,8 +237,9 @@ function Old:list_removed_ports()
     local ports = {}
     for i, slot in ipairs(self.slots) do
         for _, entry in ipairs(slot) do
-            local port = not entry.index and entry.definition.own_port
-            if port and not find_first(self.list, function(r) return r.port == port end) then
+            local port = entry.definition.own_port
+            local is_removed = not entry.index
+            if is_removed and port and not find_first(self.list, function(r) return r.port == port end) then
                 ports[#ports + 1] = { slot = i, port = port }
             end
         end
@@ -270,10 +279,16 @@ function Old:fetch_outdated_status()
     if #outdated == 0 then
         return outdated
     end
-    self.check_outdated = self.check_outdated or resource.make_status_checker(tables.list_field(outdated, "resource"))
+    if not self.check_outdated then
+        self.check_outdated = resource.make_status_checker(tables.list_field(outdated, "resource"))
+    end
     local statuses, why = deadline(resource.status_timeout, self.check_outdated, self.node)
     for i, entry in ipairs(outdated) do
-        entry.status = statuses and statuses[i] or { state = "unknown", detail = why }
+        if statuses then
+            entry.status = statuses[i]
+        else
+            entry.status = { state = "unknown", detail = why }
+        end
     end
     return outdated
 end
@@ -320,7 +335,8 @@ end
 -- Checks the resources of an earlier configuration, and forgets those that are no longer needed. Stopped ones are kept
 -- until the next move, because a restart in place must start them again. Waits.
 function Old:expire_outdated(is_superseded)
-    local commands, was_clear = self.commands, self.node.clear
+    local commands = self.commands
+    local was_clear = self.node.clear
     local outdated = self:fetch_outdated_status()
     local ending = {}
     if commands ~= self.commands or self.record.old[self.node] ~= self then
@@ -353,6 +369,7 @@ function Old:expire_outdated(is_superseded)
     end
 end
 
+-- Combines the statuses of the entries in slot `i` into one status for the configured resource.
 function Old:merge_status(i, configured)
     local result = { state = "running", restarts = 0 }
     local leftover
@@ -393,14 +410,18 @@ function Old:merge_status(i, configured)
     result.unready = configured[i].unready
     local is_recorded = find_first(self.entries, function(entry) return entry.index == i end)
     result.awaits_move = not is_recorded and not has_processes(configured[i])
-    return self.runs_current[i] and configured[i] or result
+    if self.runs_current[i] then
+        return configured[i]
+    end
+    return result
 end
 
 --- Checks the status of the recorded resources. Waits.
 ---@param configured ResourceStatus[]  the status of the current resources
 ---@return ResourceStatus[] statuses  one for each configured resource; other fields are inherited from `configured`
 function Old:fetch_status(configured)
-    local is_superseded, statuses = false, setmetatable({}, { __index = configured })
+    local statuses = setmetatable({}, { __index = configured })
+    local is_superseded = false
     for i in ipairs(self.slots) do
         if self.runs_current[i] and has_processes(configured[i]) then
             is_superseded = true

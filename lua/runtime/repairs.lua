@@ -40,10 +40,11 @@ local function explain_resource_fault(list, node)
         if list:is_broken(node, i) and not has_own_repair then
             return list:explain_condition(node, i)
         end
-        local has_failed = list:get_condition(node, i) == "failed" and not is_excused
-        local why = has_failed and explain_failed_probes(list, node, i)
-        if why then
-            return why
+        if list:get_condition(node, i) == "failed" and not is_excused then
+            local why = explain_failed_probes(list, node, i)
+            if why then
+                return why
+            end
         end
     end
     return nil
@@ -109,7 +110,8 @@ local function make_added_start(list)
         return false, "no resource was added"
     end
     local function run(node)
-        local done, why = true, nil
+        local done = true
+        local why
         while done and find_added(list, node) do
             done, why = resource_steps.start(list, find_added(list, node), node)
         end
@@ -204,7 +206,8 @@ end
 function repairs.build(list, wanted)
     local items = {}
     for _, item in ipairs(wanted) do
-        local first, only_if = #items + 1, item.only_if
+        local first = #items + 1
+        local only_if = item.only_if
         item.only_if = nil
         if BUILTIN[item.builtin] then
             BUILTIN[item.builtin](list, item.spec, items)

@@ -9,44 +9,55 @@ local COMMAND = script_file "requirement/command.sh"
 local LINK    = script_file "requirement/link.sh"
 
 local function make_name(kind, word)
-    return ("%s_%s"):format(kind, (tostring(word):lower():gsub("%.service$", ""):gsub("%W", "_"):sub(1, 48)))
+    local short = tostring(word):lower():gsub("%.service$", "")
+    local identifier = short:gsub("%W", "_")
+    return ("%s_%s"):format(kind, identifier:sub(1, 48))
 end
 
--- One reader for each form of <require>. A reader returns the requirement's name, and its probe or resource.
-local READERS = {
-    { "unit", function(element)
-        local options = resource.read_attributes(element, { unit = "string!" })
-        options[1], options.unit = options.unit, nil
-        return make_name("unit", options[1]), require("systemd").unit(options)
-    end },
-    { "port", function(element, _, port_probe)
-        local options = resource.read_attributes(element, { port = "integer!", expect = "string" }, {})
-        return make_name("port", options.port), port_probe(options)
-    end },
-    { "command", function(element, set)
-        local options = resource.read_attributes(element, { command = "string!", name = "string" }, {})
-        local name = make_name("command", options.name or options.command:match "%S*":match "[^/\\]*$")
-        local command
-        if remote.on_windows() then
-            command = remote.command_line(options.command)
-        else
-            command = remote.shell(COMMAND, options.command, set.check_timeout * 0.8)
-        end
-        return name, probe.exec { command = command, timeout = set.check_timeout,
-            query = ("service:%s.works"):format(name) }
-    end },
-    { "link", function(element, set)
-        local link = resource.read_attributes(element, { link = "string!" }, {}).link
-        return make_name("link", link), probe.exec { command = { "sh", "-c", LINK, "sh", link },
-            timeout = set.status_deadline, query = ("link:%s.up"):format(link) }
-    end },
-}
+local function read_unit(element)
+    local options = resource.read_attributes(element, { unit = "string!" })
+    options[1] = options.unit
+    options.unit = nil
+    return make_name("unit", options[1]), require("systemd").unit(options)
+end
 
-local function read_element(element, ...)
-    for _, reader in ipairs(READERS) do
-        if element.attributes[reader[1]] then
-            return reader[2](element, ...)
-        end
+local function read_port(element, port_probe)
+    local options = resource.read_attributes(element, { port = "integer!", expect = "string" }, {})
+    return make_name("port", options.port), port_probe(options)
+end
+
+local function read_command(element, set)
+    local options = resource.read_attributes(element, { command = "string!", name = "string" }, {})
+    local program = options.command:match "%S*"
+    local name = make_name("command", options.name or program:match "[^/\\]*$")
+    local command
+    if remote.on_windows() then
+        command = remote.command_line(options.command)
+    else
+        command = remote.shell(COMMAND, options.command, set.check_timeout * 0.8)
+    end
+    local query = ("service:%s.works"):format(name)
+    return name, probe.exec { command = command, timeout = set.check_timeout, query = query }
+end
+
+local function read_link(element, set)
+    local link = resource.read_attributes(element, { link = "string!" }, {}).link
+    local command = { "sh", "-c", LINK, "sh", link }
+    local query = ("link:%s.up"):format(link)
+    return make_name("link", link), probe.exec { command = command, timeout = set.status_deadline, query = query }
+end
+
+-- Returns the requirement's name, and its probe or resource.
+local function read_element(element, set, port_probe)
+    local attributes = element.attributes
+    if attributes.unit then
+        return read_unit(element)
+    elseif attributes.port then
+        return read_port(element, port_probe)
+    elseif attributes.command then
+        return read_command(element, set)
+    elseif attributes.link then
+        return read_link(element, set)
     end
     error(element.where .. ": <require> needs one of the attributes unit, port, command and link", 0)
 end

@@ -54,7 +54,8 @@ local function require_matching_system(r)
 end
 
 local function validate(list)
-    local is_listed, addresses = {}, 0
+    local is_listed = {}
+    local addresses = 0
     for _, r in ipairs(list) do
         local identity = r.kind .. " " .. r.name
         if is_listed[identity] then
@@ -321,8 +322,9 @@ function List:is_status_current(node, began)
     return began >= self.cache[node].changed_at
 end
 
---- Returns true if a check of the node's units at that time need not be repeated yet: the cached status is older, so
---- systemd has not been reloaded. Other files may have changed, so the groups on a server take turns, one a minute.
+--- Returns true if a check of the node's units from `time` is still valid. A reload of systemd ends the status cache,
+--- so a status that was cached before `time` proves that there was no reload. Other files may have changed, so the
+--- check expires after one minute for each other group on the server.
 function List:are_units_unchanged(node, time)
     local fetched_at = self.cache[node].fetched_at or math.huge
     return fetched_at < time and now() < time + 60 * self.host.other_groups_on(node)

@@ -48,17 +48,19 @@ local function describe_listener(status, port)
     return ("%s has closed port %d, but still runs"):format(status.detail, port)
 end
 
--- Applies a listener on the port of a stopped resource to that resource's status. The service itself runs on the owner,
--- and is a second instance elsewhere. Another program keeps the resource from starting. Returns a description of a
--- listener that Baton must leave alone, although it may be the service. Waits.
+-- Applies a listener on the port of a stopped resource to that resource's status. If the listener is the service, the
+-- resource counts as running on the owner, and as failed elsewhere. Another program keeps the resource from starting.
+-- Returns a description of a listener that Baton must leave alone, although it may be the service. Waits.
 local function apply_listener(list, node, statuses, use)
-    local r, status = list[use.slot], statuses[use.slot]
+    local r = list[use.slot]
+    local status = statuses[use.slot]
     local is_removed = r.port ~= use.port
     if is_removed then
         r = resource_ports.find_resource(list, use.port)
     end
     local found = listeners.identify(list, r, node)
-    local text = describe_listener(found.state and found or statuses.ports[use.port], use.port)
+    local listener = found.state and found or statuses.ports[use.port]
+    local text = describe_listener(listener, use.port)
     if found.other and not is_removed then
         status.unready = true
         status.detail = text .. ", and is another program"
@@ -68,7 +70,8 @@ local function apply_listener(list, node, statuses, use)
     elseif is_removed or not found.own then
         return text
     end
-    -- An instance that appears during a stop has not made that stop fail. In a stopped group, a person has started it.
+    -- An instance that first appears during a stop, or in a stopped group, was started by somebody else. Baton reports
+    -- that instance, and does not count it as a failed stop.
     local follows_stop = group.stopped or list.host.operation_on(node) == "stop"
     if follows_stop and not list:is_outside(node, use.slot) then
         return text
@@ -88,7 +91,8 @@ end
 ---@param old? OldResources
 ---@return string? listener  a process on a resource's port that Baton can't account for
 function resource_ports.apply(list, node, statuses, old)
-    local uses, is_explained = list_uses(list, old), {}
+    local uses = list_uses(list, old)
+    local is_explained = {}
     for _, use in ipairs(uses) do
         local status = statuses[use.slot]
         if status.state ~= "stopped" and not status.lost_processes then
@@ -101,7 +105,8 @@ function resource_ports.apply(list, node, statuses, old)
         local has_listener = port.state == "running" or port.state == "stopping"
         if has_listener and not is_explained[use.port] and not use.is_shared then
             unexplained = apply_listener(list, node, statuses, use) or unexplained
-        elseif port.state == "unknown" and statuses[use.slot].state == "stopped" then -- It may run outside its unit.
+        elseif port.state == "unknown" and statuses[use.slot].state == "stopped" then
+            -- Without the list of listeners, the service may run outside its unit unnoticed.
             statuses[use.slot] = { state = "unknown", unready = true, outside = list:is_outside(node, use.slot),
                 detail = ("can't list the listeners on port %d: %s"):format(use.port, port.detail) }
         end

@@ -71,7 +71,8 @@ end
 function resource_steps.stop(list, i, node, timeout)
     local operation = list.host.operation_on(node)
     local is_restart = operation == "start" or operation == "repair"
-    return run_stop(list, is_restart and resource.recycle or resource.stop, i, node, timeout)
+    local stop = is_restart and resource.recycle or resource.stop
+    return run_stop(list, stop, i, node, timeout)
 end
 
 --- Kills one resource, and waits until it is proven stopped. Parameters and results are those of resource_steps.start.

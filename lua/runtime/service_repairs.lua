@@ -42,7 +42,10 @@ local function needs_restart(list, i, node)
         return true, list:explain_condition(node, i)
     end
     local is_excused = list.has_own_health and node.healthy == true
-    local name = list:get_condition(node, i) == "failed" and not is_excused and find_failing_probe(list, i, node)
+    if list:get_condition(node, i) ~= "failed" or is_excused then
+        return false
+    end
+    local name = find_failing_probe(list, i, node)
     if not name then
         return false
     end
@@ -66,11 +69,18 @@ local function find_restart(list, node, skipped)
     return nil, obstacle
 end
 
--- Runs a running service's failed port probe again, since the cause may be gone. A slow one shows a hung service.
+-- Runs the failed port probe of a running service again, since the cause may be gone. A probe that was slow to fail is
+-- not repeated, because the service hangs. Waits.
 local function has_recovered(list, i, node)
-    local name = not list:is_broken(node, i) and find_failing_probe(list, i, node)
+    if list:is_broken(node, i) then
+        return false
+    end
+    local name = find_failing_probe(list, i, node)
     local is_quick = name and list.probes[name].port and node[name].latency < futility.HANG
-    return is_quick and list.host.run_probe(list.probes[name], node)
+    if not is_quick then
+        return false
+    end
+    return list.host.run_probe(list.probes[name], node)
 end
 
 -- More services may fail during the restarts. Each is restarted once.
@@ -109,7 +119,7 @@ end
 ---@param spec { attempts: integer, within: number, deadline?: number, when?: function, standby?: boolean }
 ---@return table
 function service_repairs.make_restart(list, spec)
-    -- If only addresses move, the required services are the service that the policy's own checks are about.
+    -- In a group that moves only addresses, a failure of the policy's own checks restarts the required services.
     local is_service = not spec.standby and not list:has_data_writer()
     local explain_own_fault = default_health.make_fault_finder(list)
     local function is_due(node)
@@ -138,10 +148,13 @@ function service_repairs.make_restart(list, spec)
         end
         return restart_failed(list, node)
     end
-    local own_condition = is_service and spec.when
+    local when = is_due
+    if is_service and spec.when then
+        when = spec.when
+    end
     return {
         on = spec.standby and "any" or "active", attempts = spec.attempts, within = spec.within, requirement = true,
-        when = own_condition or is_due,
+        when = when,
         run = action { name = "restart in place", deadline = spec.deadline or get_deadline(list), run = run },
     }
 end

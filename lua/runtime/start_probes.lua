@@ -10,7 +10,7 @@ local WITNESS_EVERY   = 1.5 -- seconds between two tries from another node while
 
 -- Returns the probes that a start waits for. Probes of a floating address wait for the last address.
 local function list_names(list, index, node)
-    local names, last_address = {}, 0
+    local names = {}
     if list.judged[index].is_required then
         for _, name in ipairs(list.judged[index].probe_names) do
             if not node[name].resting then
@@ -19,6 +19,7 @@ local function list_names(list, index, node)
         end
         return names
     end
+    local last_address = 0
     for i, r in ipairs(list) do
         if r.address then
             last_address = i
@@ -128,7 +129,7 @@ function Poller:are_clients_overdue()
     local on_unanswered = self.on_unanswered
     self.on_unanswered = nil
     if on_unanswered and on_unanswered(self.list, self.node) then
-        self.clients_due = now() -- The ARP caches have had their time.
+        self.clients_due = now() -- Probe once more, without another wait for the ARP caches.
         return false
     end
     return true

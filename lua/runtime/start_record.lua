@@ -89,9 +89,10 @@ local function adapt_to_sudo(definition, today)
         return
     end
     definition.sudo = uses_sudo
-    local namesake = tables.find(today, function(other)
+    local function is_namesake(other)
         return other.kind == definition.kind and other.name == definition.name
-    end) or {}
+    end
+    local namesake = tables.find(today, is_namesake) or {}
     for _, verb in ipairs { "start", "stop", "kill", "status" } do
         local arguments = get_plain_arguments(definition[verb])
         if arguments and not remote.on_windows() then
@@ -128,14 +129,16 @@ function Record:hash_probe(name)
             fields[key] = value
         end
     end
-    return self.host.hash(serial.encode { fields, p.via == "floating" and group.floating })
+    local floating = p.via == "floating" and group.floating
+    return self.host.hash(serial.encode { fields, floating })
 end
 
 -- Returns the saved resource list for a node that has none, because it may have been renamed: a copy of the list of a
 -- node that is no longer configured, preferably of one whose resources may still run.
 local function inherit_entries(saved)
     local is_listed = tables.to_set(tables.list_field(group.nodes, "name"))
-    local best, fewest = nil, math.huge
+    local best
+    local fewest = math.huge
     for name, entries in pairs(saved.nodes) do
         if entries and not is_listed[name] then
             local ended = 0
@@ -145,11 +148,15 @@ local function inherit_entries(saved)
                 end
             end
             if ended < fewest then
-                best, fewest = entries, ended
+                best = entries
+                fewest = ended
             end
         end
     end
-    return best and serial.decode(serial.encode(best))
+    if not best then
+        return nil
+    end
+    return serial.decode(serial.encode(best))
 end
 
 -- Returns the current name of a recorded node. If the node is gone and exactly one node is new, it was renamed.
@@ -326,7 +333,11 @@ end
 ---@param name string  the probe's name
 ---@return boolean
 function Record:is_result_current(node, name)
-    return not self.is_restored or node[name].seen_for + 0.0005 < now() - self.list.loaded_at
+    if not self.is_restored then
+        return true
+    end
+    local loaded_for = now() - self.list.loaded_at
+    return node[name].seen_for + 0.0005 < loaded_for -- Half a millisecond covers rounding errors.
 end
 
 --- Records that a probe has passed.

@@ -83,7 +83,8 @@ local function choose_host(list, p, node)
 end
 
 local function is_worth_asking(list, p, node)
-    -- More requests would delay the takeover. But a heartbeat begins the fence before any node has been asked.
+    -- During a fence, more requests would only delay the takeover. They are still needed with a heartbeat, whose
+    -- failure begins the fence before any other node has tried the service.
     local is_fenced = list.host.operation_on(node) == "fence" and not list.heartbeat
     if is_fenced or p.host or node.transport == "local" then
         return false
@@ -97,7 +98,7 @@ local function is_port_hidden(standby, port, timeout)
     return not (result.ok or result.refused)
 end
 
---- Returns whether the service answers somebody else. Waits.
+--- Returns whether the service answers a connection from one of the nodes. Waits.
 ---@param list ResourceList
 ---@param p Probe
 ---@param request table  the probe's request, which got no connection
@@ -108,7 +109,8 @@ function witness.confirm(list, p, request, node)
     if not is_worth_asking(list, p, node) then
         return false, "no connection"
     end
-    local host, port = choose_host(list, p, node), get_port(p, request)
+    local host = choose_host(list, p, node)
+    local port = get_port(p, request)
     local standby
     for _, other in ipairs(group.nodes) do
         if other ~= node and other.silent == false then

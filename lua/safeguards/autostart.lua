@@ -38,8 +38,10 @@ end
 
 -- Returns the command that exits with 3 if the resource starts at boot, or nil. is_enabled.sh describes `drop_in`.
 local function make_command(r, resources, drop_in)
-    if r.autostart or not r.unit then
-        return r.autostart and r.autostart.command
+    if r.autostart then
+        return r.autostart.command
+    elseif not r.unit then
+        return nil
     end
     local guarded = {}
     for _, other in ipairs(resources) do
@@ -61,7 +63,10 @@ local function find_resource(list, node)
     local trusts_permit = permit.is_permanent(node) and #list_unguarded_disks(list) == 0
     for _, r in ipairs(list:list_started(node, true)) do
         local is_guarded = trusts_permit and permit.guards(r)
-        local command = not is_guarded and make_command(r, list, "has")
+        local command
+        if not is_guarded then
+            command = make_command(r, list, "has")
+        end
         if command then
             local result = node:exec { command = command, query = "disabled at boot", timeout = autostart.TIMEOUT }
             if result.code == 3 then
@@ -80,7 +85,9 @@ local tracked = {} -- by node: the time (`at`) and `boot` of the last check, and
 ---@param list ResourceList
 ---@param node Node
 function autostart.track(list, node)
-    local last, began, boot = tracked[node], now(), list:get_boot(node)
+    local last = tracked[node]
+    local began = now()
+    local boot = list:get_boot(node)
     local is_permanent = permit.is_permanent(node)
     if list.host.has_busy_server() then
         return
@@ -92,7 +99,8 @@ function autostart.track(list, node)
             return
         end
     end
-    local name, record = deadline(autostart.TIMEOUT, find_resource, list, node), list:get_start_record()
+    local name = deadline(autostart.TIMEOUT, find_resource, list, node)
+    local record = list:get_start_record()
     local saved = record.power[node.name] or {}
     tracked[node] = { at = began, boot = boot, is_permanent = is_permanent, is_known = name ~= nil }
     if name ~= nil and name ~= saved.autostart then
@@ -128,12 +136,16 @@ function autostart.make_check(resources)
         local findings, advice = {}, {}
         for _, r in ipairs(resources) do
             local command = make_command(r, resources, "gets")
-            local result = command and node:exec { command = command, timeout = 25 }
-            if result and result.code == 3 then
-                findings[#findings + 1] = result.out:match "^[^\n]+" or "enabled: " .. r.name
-                advice[#advice + 1] = result.out:match "\n([^\n]+)" or "disable " .. r.name
-            elseif result and not result.ok then
-                return nil, remote.format_error(result)
+            if command then
+                local result = node:exec { command = command, timeout = 25 }
+                if result.code == 3 then
+                    local first_line = result.out:match "^[^\n]+"
+                    local second_line = result.out:match "\n([^\n]+)"
+                    table.insert(findings, first_line or "enabled: " .. r.name)
+                    table.insert(advice, second_line or "disable " .. r.name)
+                elseif not result.ok then
+                    return nil, remote.format_error(result)
+                end
             end
         end
         if #findings == 0 then

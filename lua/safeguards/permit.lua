@@ -64,7 +64,9 @@ end
 local function list_required_units(list)
     local units = {}
     for _, r in pairs(list.services) do
-        units[#units + 1] = r.unit
+        if r.unit then
+            table.insert(units, r.unit)
+        end
     end
     return units
 end
@@ -83,7 +85,10 @@ local function format_units(list, node)
         end
     end
     for _, unit in ipairs(list_required_units(list)) do
-        units[unit], units[unit .. ".service"], units[(unit:gsub("%.service$", ""))] = nil, nil, nil
+        local short_name = unit:gsub("%.service$", "")
+        units[unit] = nil
+        units[unit .. ".service"] = nil
+        units[short_name] = nil
     end
     return table.concat(tables.list_keys(units), " ")
 end
@@ -122,10 +127,10 @@ local function wants_permit(list, node, status)
     elseif node.owns_group then
         if group.paused then
             return wants_permit_in_pause(node, status)
-        elseif status.runs == false then
+        elseif status.runs == false or node.clear then
             return nil
         end
-        return not node.clear or nil
+        return true
     elseif not status.runs then
         return false
     end
@@ -150,7 +155,7 @@ local function choose_change(list, node, status)
     return "keep"
 end
 
--- Shadow mode fails a request without an exit code.
+-- Returns true if a script has failed on the node. A request that shadow mode has refused has no exit code.
 local function has_error(result)
     return result.failed and (result.code or 0) > 0 and result.code ~= OVERTAKEN
 end
@@ -170,7 +175,8 @@ end
 
 -- The order matters under a running service: first the permit, then the stop list that revokes it, then the drop-ins.
 local function install(list, node, change, stamp, timeout)
-    local state, units = files[node], format_units(list, node)
+    local state = files[node]
+    local units = format_units(list, node)
     local script = table.concat({
         ("set -- %s %s %s"):format(remote.quote(group.name), change, remote.quote(stamp)),
         CHANGE,
@@ -192,11 +198,12 @@ local function install(list, node, change, stamp, timeout)
     end
 end
 
--- Missing files are installed at once. Files that may only be out of date wait until the servers have time.
+-- Missing files are installed at once. Files that may only be out of date are installed when no server is busy.
 local function is_install_due(list, node, report, periodic)
     local was_reloaded = periodic and report.reloaded
     local is_outdated = not files[node].is_current or was_reloaded
-    if not (report.incomplete or is_outdated) or now() < files[node].install_at then
+    local needs_install = report.incomplete or is_outdated
+    if not needs_install or now() < files[node].install_at then
         return false
     end
     return report.incomplete or not list.host.has_busy_server()
@@ -209,13 +216,15 @@ end
 ---@param timeout number  seconds
 ---@param periodic? boolean  no decision waits for the status
 function permit.update(list, node, status, timeout, periodic)
-    local state, report = files[node], status.report or {}
+    local state = files[node]
+    local report = status.report or {}
     if state.is_removed or report.state == "stopped" or list.host.operation_on(node) then
         return
     elseif remote.is_windows(node) then
         return permit_windows.update(list, node, status, timeout)
     end
-    local change, stamp = choose_change(list, node, status), report.stamp or ""
+    local change = choose_change(list, node, status)
+    local stamp = report.stamp or ""
     local is_unexpected = status.runs and not node.owns_group and change == "keep" and group.active_node
     local is_role_known = status.report or not list:has_data_writer()
     if is_role_known and not is_unexpected and is_install_due(list, node, report, periodic) then
@@ -240,11 +249,12 @@ function permit.prepare_start(list, node, timeout)
     local runs_commands = tables.find(list, function(r) return type(r.status) == "table" end)
     local needs_files = runs_commands and not remote.is_windows(node)
     if needs_files and not state.is_current and not has_failed then
-        install(list, node, list:has_data_writer() and "grant" or "keep", "", timeout)
+        local change = list:has_data_writer() and "grant" or "keep"
+        install(list, node, change, "", timeout)
     end
 end
 
---- Has the node's files installed again.
+--- Marks the node's files as out of date, so that they are installed again.
 ---@param node Node
 function permit.invalidate(node)
     files[node].is_current = false

@@ -25,7 +25,8 @@ end
 
 -- Returns the script that corrects the start type of a service, and its effect; nil if there is nothing to correct.
 local function choose_repair(status, is_owner)
-    local start_type, is_running = status.start_type, status.state == "running"
+    local start_type = status.start_type
+    local is_running = status.state == "running"
     local can_start = start_type == AUTOMATIC or start_type == MANUAL
     if is_owner then
         local lacks_permit = start_type == DISABLED and is_running

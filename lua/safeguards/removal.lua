@@ -38,7 +38,8 @@ end
 ---@return string? why
 function removal.clean(list, node, is_owner, timeout)
     if list.self_fence then
-        local lease, any_grant = list.self_fence:new_lease(node), math.maxinteger
+        local lease = list.self_fence:new_lease(node)
+        local any_grant = math.maxinteger
         local report, why = watcher.send_command(node, timeout, "disarm", lease, any_grant)
         if not report then
             return false, why

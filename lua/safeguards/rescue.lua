@@ -50,8 +50,9 @@ local function append_start(lines, variables, i, r)
         append_call(lines, "add_address", r.start.address, r.start.interface, r.start.label or "")
     elseif stop_list.is_standalone(r.start) then
         local is_checked = stop_list.is_standalone(r.status) and not r.parse
+        local status = is_checked and r.status or UNCHECKED
         stop_list.append_shell_function(lines, variables, "start_" .. i, r.start)
-        stop_list.append_shell_function(lines, variables, "status_" .. i, is_checked and r.status or UNCHECKED)
+        stop_list.append_shell_function(lines, variables, "status_" .. i, status)
         append_call(lines, "start_resource", i, r.name, math.ceil(r.start_timeout or START_TIMEOUT),
             math.ceil(r.start_grace or 0))
     else

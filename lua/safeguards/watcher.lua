@@ -78,7 +78,9 @@ end
 ---@param number integer  the attempt, or for "regrant" the grant
 ---@return WatcherReport?, string?, Result  as watcher.send_command
 function watcher.relay_command(node, timeout, verb, lease, number)
-    local report, why, result = nil, "no other node answers", {}
+    local report
+    local why = "no other node answers"
+    local result = {}
     for _, other in ipairs(group.nodes) do
         if other ~= node and other.running ~= nil then
             report, why, result = watcher.send_command(other, timeout, verb, lease, number, table.concat(lease.grants))
@@ -97,7 +99,8 @@ end
 ---@return string? advice
 function watcher.explain_unstoppable(list)
     if system.format_stop_list then
-        return select(2, system.format_stop_list(list))
+        local _, why = system.format_stop_list(list)
+        return why
     elseif not shutdown.can_stop_alone(list) then
         return "a stop command needs Lua or a secret, so self-fencing resets the node at a shutdown or revoked lease",
             'write stop, kill and status of each resource as { "program", "argument" }'

@@ -5,6 +5,7 @@
 
 local json       = require "json"
 local powershell = require "powershell"
+local tables     = require "tables"
 
 local watcher_windows = {}
 
@@ -56,29 +57,28 @@ end
 ---@return string? stop_list  JSON; nil if the node can't stop a resource without the controller
 ---@return string? why
 function watcher_windows.format_stop_list(resources)
-    local items = {}
-    for _, early in ipairs { true, false } do
-        for i = #resources, 1, -1 do
-            local r = resources[i]
-            local stop = extract_script(r.stop)
-            local kill = extract_script(r.kill)
-            local status = extract_status_script(r)
-            if not (stop and kill and status) then
-                return nil, ("self-fencing can't stop %s: build its stop, kill and status with powershell.request")
-                    :format(r.name)
-            elseif (r.stops_first or false) == early then
-                items[#items + 1] = ('{"stop":%s,"kill":%s,"status":%s}')
-                    :format(json.quote(stop), json.quote(kill), json.quote(status))
-            end
+    local first, others = {}, {}
+    for i = #resources, 1, -1 do
+        local r = resources[i]
+        local stop = extract_script(r.stop)
+        local kill = extract_script(r.kill)
+        local status = extract_status_script(r)
+        if not (stop and kill and status) then
+            return nil, ("self-fencing can't stop %s: build its stop, kill and status with powershell.request")
+                :format(r.name)
         end
+        local item = ('{"stop":%s,"kill":%s,"status":%s}')
+            :format(json.quote(stop), json.quote(kill), json.quote(status))
+        table.insert(r.stops_first and first or others, item)
     end
-    return ('{"resources":[%s]}'):format(table.concat(items, ","))
+    return ('{"resources":[%s]}'):format(table.concat(tables.join(first, others), ","))
 end
 
 -- Returns a request that gives a running self-fencing watcher a new lease, even while the file server is down, and one
 -- that starts the watcher if none runs. `stop_list` is a result of watcher_windows.format_stop_list.
 function watcher_windows.make_arm_request(lease, grant, stop_list)
-    local name, timeout = group.name, START_TIMEOUT
+    local name = group.name
+    local timeout = START_TIMEOUT
     if is_test_lease(grant) then
         name = group.name .. "+trial"
         timeout = TRIAL_TIMEOUT
