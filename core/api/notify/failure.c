@@ -59,8 +59,15 @@ static const char *get_server(const struct group *g, int node)
 
 static bool is_planned_move(const struct group_move *move)
 {
-    return move->kind == GROUP_MOVE_MANUAL || move->kind == GROUP_MOVE_FAILBACK ||
-           (move->kind == GROUP_MOVE_RESTORE && move->by_operator);
+    bool is_restart = move->kind == GROUP_MOVE_RESTORE && move->by_operator;
+
+    return move->kind == GROUP_MOVE_MANUAL || move->kind == GROUP_MOVE_FAILBACK || is_restart;
+}
+
+static bool repairs_failed_owner(const struct group *g, int node)
+{
+    return g->move.kind == GROUP_MOVE_REMEDIATION && node == g->owner &&
+           g->node[g->owner].health.ok == GROUP_NO;
 }
 
 /* Returns the kind of incident that a notice begins. */
@@ -71,15 +78,15 @@ static enum incident_kind classify_notice(const struct group *g, const struct gr
         return INCIDENT_SUSPECTED;
     case GROUP_NOTICE_FAILOVER:
     case GROUP_NOTICE_FAILBACK:
-        return is_planned_move(&g->move)             ? INCIDENT_PLANNED
-               : g->move.kind == GROUP_MOVE_FAILOVER ? INCIDENT_FAILURE
-                                                     : INCIDENT_NONE;
+        if (is_planned_move(&g->move)) {
+            return INCIDENT_PLANNED;
+        }
+        return g->move.kind == GROUP_MOVE_FAILOVER ? INCIDENT_FAILURE : INCIDENT_NONE;
     case GROUP_NOTICE_REMEDIATION:
-        return is_planned_move(&g->move) ? INCIDENT_PLANNED
-               : g->move.kind == GROUP_MOVE_REMEDIATION && record->node == g->owner &&
-                       g->node[g->owner].health.ok == GROUP_NO
-                   ? INCIDENT_FAILURE
-                   : INCIDENT_NONE;
+        if (is_planned_move(&g->move)) {
+            return INCIDENT_PLANNED;
+        }
+        return repairs_failed_owner(g, record->node) ? INCIDENT_FAILURE : INCIDENT_NONE;
     case GROUP_NOTICE_FAILED:
     case GROUP_NOTICE_UNEXPECTED:
         return INCIDENT_FAILURE;
@@ -93,8 +100,8 @@ static enum incident_kind classify_notice(const struct group *g, const struct gr
     }
 }
 
-/* The policy repeats a vetoed move. Such a try is planned work only once it has passed the vetoes.
- */
+/* Returns the kind of incident that a record begins. The policy repeats a move that a hook has
+ * vetoed, so a repeated move counts as planned work only after its first step has ended. */
 static enum incident_kind classify_record(const struct group *g, const struct group_record *record)
 {
     bool is_retry = is_planned_move(&g->move) && !g->move.by_operator && g->planned.failed > 0;
@@ -125,8 +132,10 @@ static bool is_action(const struct group_record *record)
 
         return record->step_kind == GROUP_STEP_FENCE || has_switched || has_failed_start;
     }
-    return (results >> record->notice & 1) != 0 ||
-           (record->notice == GROUP_NOTICE_REMEDIATION && record->value[0] == 0);
+    if (record->notice == GROUP_NOTICE_REMEDIATION) {
+        return record->value[0] == 0;
+    }
+    return (results >> record->notice & 1) != 0;
 }
 
 static void add_action(json_t *entry, const char *text, int64_t wall_ms)
@@ -161,8 +170,9 @@ static json_t *assign_record(
         record->notice == GROUP_NOTICE_FAILOVER || record->notice == GROUP_NOTICE_REMEDIATION;
     bool is_restoring = g->move.kind == GROUP_MOVE_RESTORE && !g->move.by_operator;
     bool is_recovering = is_restoring || g->move.kind == GROUP_MOVE_FAILOVER;
-    const char *cause = is_move || !is_notice ? g->move.why : record->text;
-    const char *server = get_server(g, is_move || !is_notice ? g->home : record->node);
+    bool describes_move = is_move || !is_notice;
+    const char *cause = describes_move ? g->move.why : record->text;
+    const char *server = get_server(g, describes_move ? g->home : record->node);
 
     if (failure != NULL) {
         return failure;
@@ -290,9 +300,10 @@ static void track_worsening(
     bool is_blocked = incident_find_problem(status, "blocked", NULL) != NULL;
     bool is_stuck = !is_deliberate(g) && get_age_ms(incident, "began_ms", wall_ms) >= STUCK_MS;
     bool needs_person = is_blocked || is_stuck;
+    int urgency = is_down ? 2 : 1;
 
-    if (needs_person && !group_is_busy(g) && json_int_at(incident, "urgency") < 1 + is_down) {
-        set_number(incident, "urgency", 1 + is_down);
+    if (needs_person && !group_is_busy(g) && json_int_at(incident, "urgency") < urgency) {
+        set_number(incident, "urgency", urgency);
     }
     if (is_down) {
         set_flag(entry, "was_down", true);
@@ -303,7 +314,7 @@ static void track_worsening(
     }
 }
 
-/* Returns for how long the first message waits for a better knowledge of the failure. */
+/* Returns how long the first message is delayed, so that it can report the outcome too. */
 static int64_t get_hold_ms(const struct group *g, bool is_blind)
 {
     if (is_blind) {
@@ -312,12 +323,12 @@ static int64_t get_hold_ms(const struct group *g, bool is_blind)
     return group_is_busy(g) ? RESULT_MS : 0;
 }
 
-/* Returns true if neither an action of Baton nor a call for a person is still to come. */
+/* Returns true if Baton is idle, and a person has caused the failure or has been asked to act. */
 static bool awaits_person(const json_t *incident, const struct group *g)
 {
-    bool knows = is_deliberate(g) || json_int_at(incident, "told_urgency") > 0;
+    bool is_person_aware = is_deliberate(g) || json_int_at(incident, "told_urgency") > 0;
 
-    return knows && !group_is_busy(g);
+    return is_person_aware && !group_is_busy(g);
 }
 
 void failure_update(

@@ -22,10 +22,10 @@ json_t *incident_find(
 {
     for (size_t i = json_array_size(incidents); i-- > 0;) {
         json_t *incident = json_array_get(incidents, i);
+        bool has_group = group == NULL || get_entry(incident, group) != NULL;
+        bool has_server = server == NULL || has_text(incident, "server", server);
 
-        if (incident_get_kind(incident) == kind &&
-            (group == NULL || get_entry(incident, group) != NULL) &&
-            (server == NULL || strcmp(json_text_at(incident, "server"), server) == 0)) {
+        if (has_group && has_server && incident_get_kind(incident) == kind) {
             return incident;
         }
     }
@@ -53,9 +53,10 @@ json_t *incident_join(
     const char *cause, int64_t wall_ms)
 {
     json_t *incident = incident_find(incidents, kind, NULL, server);
+    bool is_too_old = incident != NULL && kind == INCIDENT_FAILURE &&
+                      get_age_ms(incident, "opened_ms", wall_ms) > INCIDENT_JOIN_MS;
 
-    if (incident == NULL || (kind == INCIDENT_FAILURE &&
-                             get_age_ms(incident, "opened_ms", wall_ms) > INCIDENT_JOIN_MS)) {
+    if (incident == NULL || is_too_old) {
         incident = json_pack(
             "{s:s,s:s,s:I,s:{}}", "kind", kind_names[kind], "server", server, "began_ms",
             (json_int_t)wall_ms, "groups");

@@ -77,7 +77,8 @@ static void print_group(FILE *out, const json_t *group, const char *phase)
     }
 }
 
-/* An incident of a group that was stopped or removed ends without a check that has passed. */
+/* Returns the prefix of a subject. An incident that ends while a group is not served, because the
+ * group was stopped or removed, is "closed" and not "resolved". */
 static const char *choose_label(const json_t *incident, const char *phase)
 {
     const char *name;
@@ -104,21 +105,20 @@ static char *format_subject(const json_t *incident, const char *phase, const cha
         json_object_iter_value(json_object_iter(json_object_get(incident, "groups")));
     const char *server = json_text_at(incident, "server");
     bool is_risk = strcmp(json_text_at(incident, "kind"), "risk") == 0;
+    bool ends_unrepaired = strcmp(phase, "end") == 0 && json_bool_at(incident, "unrepaired");
+    const char *preposition = is_risk ? " because of " : " on ";
 
     if (strcmp(phase, "planned") == 0) {
         return text_format_alloc("%s: planned work: %s", names, json_text_at(first, "cause"));
     }
-    server = strcmp(server, names) != 0 ? server : "";
+    if (server[0] == '\0' || strcmp(server, names) == 0) {
+        preposition = "";
+        server = "";
+    }
     return text_format_alloc(
         "%s: %s%s%s%s%s", names, choose_label(incident, phase),
-        is_risk ? "a failover is at risk" : "a failure",
-        server[0] == '\0' ? ""
-        : is_risk         ? " because of "
-                          : " on ",
-        server,
-        strcmp(phase, "end") == 0 && json_bool_at(incident, "unrepaired")
-            ? ", but that server can't take over yet"
-            : "");
+        is_risk ? "a failover is at risk" : "a failure", preposition, server,
+        ends_unrepaired ? ", but that server can't take over yet" : "");
 }
 
 json_t *message_describe(const json_t *incident, const char *phase, int64_t wall_ms)
@@ -191,7 +191,7 @@ uint64_t message_send(
     };
     struct world_request request = {.kind = WORLD_HOOK, .timeout_ms = SEND_MS, .group = ""};
     char *json = json_dumps(message, JSON_COMPACT);
-    uint64_t id;
+    uint64_t id = 0;
 
     request.u.hook.event = "notify";
     request.u.hook.program = receiver->program;
@@ -199,9 +199,9 @@ uint64_t message_send(
     request.u.hook.fact = fact;
     request.u.hook.n_facts = sizeof fact / sizeof fact[0];
     request.u.hook.json = json;
-    id = format_settings(config, receiver, &settings, error)
-             ? world_start(world, &request, done, arg)
-             : 0;
+    if (format_settings(config, receiver, &settings, error)) {
+        id = world_start(world, &request, done, arg);
+    }
     explicit_bzero(settings.text, size);
     free(settings.text);
     free(json);

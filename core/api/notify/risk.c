@@ -189,7 +189,8 @@ static void keep_unchecked(
     }
 }
 
-/* No end is sent during an outage. A standby that is lost again after its return is still news. */
+/* Marks the lost standbys that are ready again. During an outage no message reports their return,
+ * but a second loss of such a standby must send a new message. */
 static void note_returns(json_t *incidents, const json_t *status)
 {
     const char *group = json_text_at(status, "name");

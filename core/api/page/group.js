@@ -13,7 +13,7 @@ const render_section = (title, key, ...children) =>
     el("section", { "data-key": key, "aria-labelledby": key + "-title" }, el("h2", { id: key + "-title" }, title), children);
 
 // Returns true if a move to the node would be accepted, at least with force.
-export const can_take_over = node => !node.maintenance && node.answers && node.alive !== false;
+export const can_take_over = node => !node.maintenance && node.answers;
 
 // Returns the group's commands, each with the reason why it is unavailable, if any. batond has the final decision.
 export function list_commands(group) {

@@ -288,10 +288,10 @@ static json_t *step_to_json(
     const struct moment *moment, const struct group *group, const struct group_step_state *step)
 {
     json_t *object = json_object();
+    bool is_unfinished = step->status == GROUP_STEP_RUNNING || step->status == GROUP_STEP_RESTING;
 
     add_step_keys(object, moment, group, step);
-    if ((step->status == GROUP_STEP_RUNNING || step->status == GROUP_STEP_RESTING) &&
-        step->due_ms > moment->now_ms && step->due_ms != GROUP_NEVER_MS) {
+    if (is_unfinished && step->due_ms > moment->now_ms && step->due_ms != GROUP_NEVER_MS) {
         set_integer(object, "due_in_ms", step->due_ms - moment->now_ms);
     }
     set_string(object, "detail", step->detail);
@@ -591,16 +591,21 @@ static void add_step_event(
     }
 }
 
+static const char *get_event_name(const struct group_record *record)
+{
+    if (group_record_is_notice(record)) {
+        return "notice";
+    }
+    return group_record_is_step(record) ? "step" : "status";
+}
+
 json_t *control_json_event(
     const struct controller *controller, struct world *world, const struct group_record *record)
 {
-    const char *name = group_record_is_notice(record) ? "notice"
-                       : group_record_is_step(record) ? "step"
-                                                      : "status";
     char text[CONTROLLER_RECORD_TEXT_MAX];
     const struct group *group = controller_group(controller);
     struct moment moment = read_clocks(world);
-    json_t *object = create_event(name, controller, &moment);
+    json_t *object = create_event(get_event_name(record), controller, &moment);
 
     if (group_record_is_step(record)) {
         add_step_event(object, &moment, group, record);
@@ -652,7 +657,9 @@ json_t *control_json_readiness(
     for (i = 0; i < sum.count; i++) {
         const struct readiness_item *item = readiness_get_item(readiness, i);
 
-        at_ms = item->asked && item->at_ms > at_ms ? item->at_ms : at_ms;
+        if (item->asked && item->at_ms > at_ms) {
+            at_ms = item->at_ms;
+        }
         json_array_append_new(checks, check_to_json(item, group, world));
     }
     set_boolean(object, "ok", sum.ok == sum.count);

@@ -84,13 +84,13 @@ static void describe_service(const json_t *group, struct headline *headline)
 static void add_failback(const json_t *group, struct headline *headline)
 {
     const json_t *failback = json_object_get(group, "failback");
+    const json_t *target = find_item(group, "nodes", "name", get_string(failback, "node"));
+    bool is_calm = headline->level <= HEADLINE_WARNING && !headline->busy;
     char at[32], span[DATE_SIZE];
     struct tm local;
     int64_t at_ms;
 
-    if (headline->level <= HEADLINE_WARNING && !headline->busy &&
-        !member_equals(
-            find_item(group, "nodes", "name", get_string(failback, "node")), "status", "unknown") &&
+    if (is_calm && !member_equals(target, "status", "unknown") &&
         datetime_parse_rfc3339(get_string(failback, "at"), &at_ms)) {
         strftime(at, sizeof at, "%H:%M:%S %Z", localtime_r(&(time_t){at_ms / 1000}, &local));
         APPEND(
@@ -101,8 +101,8 @@ static void add_failback(const json_t *group, struct headline *headline)
     }
 }
 
-/* These problems follow whatever comes first: a full share, an expired certificate or a wrong clock
- * may be its cause, and a service on the controller's machine its result. */
+/* Appends the problems that may be related to the worst one. A full share, an expired certificate
+ * or a wrong clock may be its cause, and a service on the controller's machine its result. */
 static void add_circumstances(const json_t *problems, struct headline *headline)
 {
     static const char *const codes[] = {"on-controller", "probe-warning", "certificate", "clock"};

@@ -46,7 +46,13 @@ static bool has_probe_latency(const json_t *probe)
 static void write_sanitized_line(FILE *out, const char *text)
 {
     for (; *text != '\0'; text++) {
-        fputc(*text == '|' ? '/' : (unsigned char)*text < ' ' ? ' ' : *text, out);
+        if (*text == '|') {
+            fputc('/', out);
+        } else if ((unsigned char)*text < ' ') {
+            fputc(' ', out);
+        } else {
+            fputc(*text, out);
+        }
     }
 }
 
@@ -175,11 +181,13 @@ static int get_prtg_state(const json_t *node)
 {
     static const char *const states[] = {"Unknown",  "Standby",     "Active",
                                          "Degraded", "FailingOver", "FailingBack"};
-    int i;
 
-    for (i = 5; i > 0 && strcmp(states[i], get_string(node, "state")) != 0; i--) {
+    for (size_t i = 0; i < sizeof states / sizeof states[0]; i++) {
+        if (member_equals(node, "state", states[i])) {
+            return (int)i;
+        }
     }
-    return i;
+    return 0;
 }
 
 static void add_group_channels(json_t *result, const json_t *group, const struct headline *headline)

@@ -10,12 +10,24 @@ static int find_unpassed_probe(const struct group *group, const struct group_nod
     int found = -1;
 
     for (int i = 0; i < group->rules.n_probes; i++) {
-        if (!node->health.probe[i].resting && node->health.probe[i].status != GROUP_OK &&
-            (found < 0 || node->health.probe[i].status == GROUP_FAIL)) {
+        const struct group_health *probe = &node->health.probe[i];
+
+        if (probe->resting || probe->status == GROUP_OK) {
+            continue;
+        }
+        if (found < 0 || probe->status == GROUP_FAIL) {
             found = i;
         }
     }
     return found;
+}
+
+static const char *explain_doubt(const struct group_node *node)
+{
+    if (node->status.running == GROUP_UNSURE) {
+        return "Baton can't see what runs there";
+    }
+    return node->fsm.state == FSM_DEGRADED ? "a start or stop is not complete" : NULL;
 }
 
 /* The policy judges only the probes that matter to it. A reader also sees the node's state, its
@@ -26,9 +38,8 @@ const struct group_node *node_view_get(
     const struct group *group = controller_group(controller);
     const struct group_node *node = &group->node[index];
     int probe = find_unpassed_probe(group, node);
-    const char *doubt = node->status.running == GROUP_UNSURE ? "Baton can't see what runs there"
-                        : node->fsm.state == FSM_DEGRADED    ? "a start or stop is not complete"
-                                                             : NULL;
+    const char *doubt = explain_doubt(node);
+    bool is_flawless = doubt == NULL && probe < 0;
 
     if (node->standing.kept.unrepaired && node->health.ok != GROUP_NO) {
         *copy = *node;
@@ -39,7 +50,7 @@ const struct group_node *node_view_get(
         text_repair_utf8(copy->health.why);
         return copy;
     }
-    if (node->health.ok != GROUP_YES || (doubt == NULL && probe < 0)) {
+    if (node->health.ok != GROUP_YES || is_flawless) {
         return node;
     }
     *copy = *node;
@@ -57,7 +68,10 @@ const struct group_node *node_view_get(
 
 const char *node_view_running_name(enum group_answer running)
 {
-    return running == GROUP_YES ? "running" : running == GROUP_NO ? "stopped" : "unknown";
+    if (running == GROUP_YES) {
+        return "running";
+    }
+    return running == GROUP_NO ? "stopped" : "unknown";
 }
 
 enum group_answer node_view_is_serving(const struct controller *controller)
@@ -65,9 +79,10 @@ enum group_answer node_view_is_serving(const struct controller *controller)
     struct controller_service service;
 
     controller_assess_service(controller, &service);
-    return service.level == SERVICE_UP     ? GROUP_YES
-           : service.level == SERVICE_DOWN ? GROUP_NO
-                                           : GROUP_UNSURE;
+    if (service.level == SERVICE_UP) {
+        return GROUP_YES;
+    }
+    return service.level == SERVICE_DOWN ? GROUP_NO : GROUP_UNSURE;
 }
 
 /* Returns the index of the first resource on `node` that is starting or stopping, or -1. */

@@ -40,11 +40,20 @@ json_t *probe_text_to_json(const struct policy *policy, int index)
     if (probe->tests[0] != '\0') {
         return json_string(probe->tests);
     }
-    return json_string(
-        rules->needed                          ? "a requirement of the service is met"
-        : rules->own                           ? "the service passes its check"
-        : probe->scripted                      ? "a function of the policy succeeds"
-        : probe->request.kind == WORLD_PING    ? "a host answers pings"
-        : probe->request.kind == WORLD_ADDRESS ? "the server has the floating address"
-                                               : "a command of the policy succeeds");
+    if (rules->needed) {
+        return json_string("a requirement of the service is met");
+    }
+    if (rules->own) {
+        return json_string("the service passes its check");
+    }
+    if (probe->scripted) {
+        return json_string("a function of the policy succeeds");
+    }
+    if (probe->request.kind == WORLD_PING) {
+        return json_string("a host answers pings");
+    }
+    if (probe->request.kind == WORLD_ADDRESS) {
+        return json_string("the server has the floating address");
+    }
+    return json_string("a command of the policy succeeds");
 }

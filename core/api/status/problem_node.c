@@ -5,6 +5,14 @@
 
 #define STATUS_UNKNOWN_MS 3000 /* how long status checks may fail before a warning */
 
+static const char *choose_separator(int names_left)
+{
+    if (names_left == 0) {
+        return "";
+    }
+    return names_left == 1 ? " and " : ", ";
+}
+
 int problem_join_names(const json_t *list, const char *key, const char *word, char names[256])
 {
     const json_t *item;
@@ -22,9 +30,7 @@ int problem_join_names(const json_t *list, const char *key, const char *word, ch
             written++;
             snprintf(
                 names + strlen(names), 256 - strlen(names), "%s%s", get_string(item, "name"),
-                written == count       ? ""
-                : written == count - 1 ? " and "
-                                       : ", ");
+                choose_separator(count - written));
         }
     }
     return count;
@@ -39,8 +45,10 @@ bool problem_has_status_error(const json_t *node)
 
 bool problem_is_impaired(const json_t *node)
 {
-    return !member_is_true(node, "owns_group") && get_string(node, "maintenance")[0] == '\0' &&
-           (!member_equals(node, "state", "Standby") || problem_has_status_error(node));
+    if (member_is_true(node, "owns_group") || has_text(node, "maintenance")) {
+        return false;
+    }
+    return !member_equals(node, "state", "Standby") || problem_has_status_error(node);
 }
 
 bool problem_add_start_failure(const json_t *node, struct problem *problem)
@@ -79,18 +87,15 @@ void problem_describe_node(const json_t *group, const json_t *node, struct probl
     int count = problem_join_names(json_object_get(node, "probes"), "status", "fail", failed);
     const json_t *probe = find_item(node, "probes", "name", failed);
     const json_t *unknown = find_unknown_probe(node);
+    bool lacks_status = member_equals(node, "status", "unknown");
+    bool is_degraded_by_status =
+        lacks_status && member_equals(node, "state", "Degraded") && has_text(node, "status_why");
 
-    if (json_is_false(json_object_get(node, "alive"))) {
-        APPEND(problem->cause, "batond on %s is not reporting.", name);
-    } else if (member_is_true(node, "owns_group") && get_string(group, "serves_why")[0] != '\0') {
+    if (member_is_true(node, "owns_group") && has_text(group, "serves_why")) {
         APPEND(problem->cause, "%s.", get_string(group, "serves_why"));
-    } else if (
-        member_equals(node, "status", "unknown") && count > 0 && !member_is_true(node, "answers")) {
+    } else if (lacks_status && count > 0 && !member_is_true(node, "answers")) {
         APPEND(problem->cause, "%s does not answer.", name);
-    } else if (
-        problem_has_status_error(node) ||
-        (member_equals(node, "status", "unknown") && member_equals(node, "state", "Degraded") &&
-         get_string(node, "status_why")[0] != '\0')) {
+    } else if (problem_has_status_error(node) || is_degraded_by_status) {
         APPEND(
             problem->cause, "Baton has no status of %s: %s.", name, get_string(node, "status_why"));
     } else if (count == 0 && problem_add_start_failure(node, problem)) {
@@ -246,10 +251,7 @@ static bool is_changing_role(const json_t *group, const json_t *node)
 static void describe_impaired(const json_t *group, const json_t *node, struct problem *problem)
 {
     problem_describe_node(group, node, problem);
-    if (json_is_false(json_object_get(node, "alive"))) {
-        APPEND(
-            problem->advice, "Is %s on? There: systemctl status batond", get_string(node, "name"));
-    } else if (member_is_true(node, "replaced")) {
+    if (member_is_true(node, "replaced")) {
         APPEND(
             problem->advice,
             "It can't take over. Was it reinstalled? Then: baton confirm-stopped %s %s --reason "

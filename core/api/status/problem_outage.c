@@ -115,17 +115,18 @@ static void describe_unconfirmed_stop(
         APPEND(
             problem->advice, "Repair Baton's login to that server. To see how: baton preflight %s",
             get_string(group, "name"));
-    } else {
-        APPEND(
-            problem->advice,
-            stop_failed || member_equals(node, "status", "running") ? "Switch %s off."
-            : member_is_true(node, "answers")                       ? "Is it stopped on %s?"
-                                                                    : "Is %s off?",
-            name);
-        APPEND(
-            problem->advice, "Then: baton confirm-stopped %s %s --reason \"how I know\"",
-            get_string(group, "name"), name);
+        return;
     }
+    if (stop_failed || member_equals(node, "status", "running")) {
+        APPEND(problem->advice, "Switch %s off.", name);
+    } else if (member_is_true(node, "answers")) {
+        APPEND(problem->advice, "Is it stopped on %s?", name);
+    } else {
+        APPEND(problem->advice, "Is %s off?", name);
+    }
+    APPEND(
+        problem->advice, "Then: baton confirm-stopped %s %s --reason \"how I know\"",
+        get_string(group, "name"), name);
 }
 
 static void describe_block(const json_t *group, struct problem *problem)
@@ -138,16 +139,16 @@ static void describe_block(const json_t *group, struct problem *problem)
     if (member_equals(blocked, "name", "unconfirmed") && node[0] != '\0') {
         describe_unconfirmed_stop(group, node, problem);
     } else if (member_equals(blocked, "name", "ask")) {
+        const json_t *target = find_item(group, "nodes", "name", node);
+        const char *force = member_equals(target, "healthy", "yes") ? "" : " --force --reason TEXT";
+
         if (cause != NULL) {
             problem_describe_node(group, cause, problem);
         }
         problem_describe_standbys(group, problem);
         APPEND(
             problem->advice, "Shall %s take over? Then: baton failover %s --to %s%s", node, name,
-            node,
-            member_equals(find_item(group, "nodes", "name", node), "healthy", "yes")
-                ? ""
-                : " --force --reason TEXT");
+            node, force);
     } else if (member_equals(blocked, "name", "split-brain")) {
         APPEND(problem->cause, "Baton has no record of which is the active node.");
         APPEND(
@@ -349,12 +350,7 @@ static void describe_obstacle(const json_t *group, struct problem *problem)
         return;
     }
     problem_describe_standbys(group, problem);
-    if (add_refusal(group, problem)) {
-        return;
-    }
-    if (find_item(group, "nodes", "blocked", "ask") != NULL) {
-        APPEND(problem->advice, "Shall another server take over? Then: baton failover %s", name);
-    } else {
+    if (!add_refusal(group, problem)) {
         APPEND(problem->advice, "To see what Baton waits for: baton status %s --why", name);
     }
 }

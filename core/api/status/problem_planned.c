@@ -28,7 +28,7 @@ void problem_find_stop(const json_t *group, json_t *problems)
     if (!member_is_true(group, "stopped")) {
         return;
     }
-    /* While a stop is under way, that comes before the failure of another one. */
+    /* A stop in progress on one node is listed before a failed stop on another. */
     EACH_NODE(group, i, node)
     {
         bool has_error = problem_has_status_error(node) || has_text(node, "stop_error");

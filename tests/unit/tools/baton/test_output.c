@@ -23,17 +23,17 @@ static size_t used;
 
 #define SERVER01                                                                                   \
     "{'name':'server01','state':'Active','owns_group':true,'for_ms':60000,'healthy':'yes',"        \
-    "'status':'running','alive':true,'probes':[{'name':'smtp','status':'ok'}]}"
+    "'status':'running','probes':[{'name':'smtp','status':'ok'}]}"
 #define SERVER02                                                                                   \
     "{'name':'server02','state':'Standby','for_ms':3000,'healthy':'yes','status':'stopped',"       \
-    "'alive':true,'probes':[{'name':'smtp','resting':true}]}"
+    "'probes':[{'name':'smtp','resting':true}]}"
 #define UNSEEN(for_ms)                                                                             \
     "'active_node':'server01','nodes':[" SERVER01                                                  \
     ",{'name':'server02','state':'Standby','healthy':'yes',"                                       \
     "'status':'unknown','status_why':'sudo: no tty','status_for_ms':" for_ms "}]"
 #define UNSURE                                                                                     \
     "{'name':'server03','state':'Standby','healthy':'unsure','health_why':'login refused'}"
-#define SILENT           "{'name':'server03','state':'Unknown','status':'unknown','alive':false}"
+#define UNCHECKED        "{'name':'server03','state':'Unknown','status':'unknown'}"
 #define HEALTHY          "'active_node':'server01','nodes':[" SERVER01 "," SERVER02 "]"
 #define BLOCKED_BY(name) HEALTHY ",'blocked':{'name':'" name "','why':'the reason','for_ms':5000}"
 #define CHECK(outcome, detail)                                                                     \
@@ -161,11 +161,8 @@ static const struct {
     {DOWN "'paused':true,'paused_why':'disks','active_node':'server01','nodes':[" DEAD(
          "'answers':true") "]",
      {"mail is DOWN for 10 s. On server01, smtp fails. Baton is paused"}},
-    {"'blocked':{'name':'ask','node':'server02'},'nodes':[" SERVER02 "," SILENT "]",
-     {"batond on server03 is not reporting. server02 is ready.\nShall server02 take over?"}},
-    {DOWN "'active_node':'server01','nodes':[" DEAD("'answers':true,'blocked':'ask'") "," SERVER02
-                                                                                      "]",
-     {"server02 is ready.\nShall another server take over? Then: baton failover mail\n"}},
+    {"'blocked':{'name':'ask','node':'server02'},'nodes':[" SERVER02 "," UNCHECKED "]",
+     {"Baton is still checking server03. server02 is ready.\nShall server02 take over?"}},
     {WAITS("unconfirmed", "server01", "'status':'running'"),
      {"Baton can't stop it on server01.", "\nSwitch server01 off. Then: baton confirm-stopped"}},
     {WAITS("ask", "server02", "'answers':true"),
