@@ -33,7 +33,10 @@ static int decode_digit(char letter)
     if (letter >= '0' && letter <= '9') {
         return letter - '0' + 52;
     }
-    return letter == '+' ? 62 : letter == '/' ? 63 : -1;
+    if (letter == '+') {
+        return 62;
+    }
+    return letter == '/' ? 63 : -1;
 }
 
 size_t base64_decode_into(char *data, const char *text, size_t len)

@@ -35,21 +35,33 @@ void text_append(struct text_buffer *buffer, const char *format, ...)
 /* Returns the length of the UTF-8 sequence that starts with `lead`; 0 if invalid (RFC 3629). */
 static size_t sequence_length(unsigned char lead)
 {
-    return lead < 0x80   ? 1
-           : lead < 0xC2 ? 0
-           : lead < 0xE0 ? 2
-           : lead < 0xF0 ? 3
-           : lead < 0xF5 ? 4
-                         : 0;
+    if (lead < 0x80) {
+        return 1;
+    }
+    if (lead < 0xC2 || lead >= 0xF5) {
+        return 0;
+    }
+    if (lead < 0xE0) {
+        return 2;
+    }
+    return lead < 0xF0 ? 3 : 4;
 }
 
 /* Returns true if `second` is a valid second byte of a UTF-8 sequence after `lead`. Rejects
  * overlong encodings, UTF-16 surrogates and code points above U+10FFFF. */
 static bool is_valid_second_byte(unsigned char lead, unsigned char second)
 {
-    unsigned char least = lead == 0xE0 ? 0xA0 : lead == 0xF0 ? 0x90 : 0x80;
-    unsigned char most = lead == 0xED ? 0x9F : lead == 0xF4 ? 0x8F : 0xBF;
+    unsigned char least = 0x80, most = 0xBF;
 
+    if (lead == 0xE0) {
+        least = 0xA0;
+    } else if (lead == 0xF0) {
+        least = 0x90;
+    } else if (lead == 0xED) {
+        most = 0x9F;
+    } else if (lead == 0xF4) {
+        most = 0x8F;
+    }
     return second >= least && second <= most;
 }
 

@@ -290,20 +290,21 @@ void policy_trial_summarize(const struct policy_trial *trial, char *text, size_t
 {
     const struct explore_result *result = &trial->result;
     char what[64] = "single faults";
+    const char *extent = "all ", *ending = "";
 
     if (trial->faults > 1) {
         snprintf(what, sizeof what, "faults, up to %d at once,", trial->faults);
     }
+    if (result->failed) {
+        extent = "";
+        ending = ", until one failed";
+    } else if (!result->complete) {
+        extent = "the first ";
+        ending = "; the time limit ended the exploration";
+    }
     snprintf(
         text, size, "%lld simulation runs in %lld.%lld s: %s%s at each decision%s%s%s",
         (long long)result->done.runs, (long long)(result->took_ms / 1000),
-        (long long)(result->took_ms % 1000 / 100),
-        result->failed     ? ""
-        : result->complete ? "all "
-                           : "the first ",
-        what,
-        result->failed     ? ", until one failed"
-        : result->complete ? ""
-                           : "; the time limit ended the exploration",
+        (long long)(result->took_ms % 1000 / 100), extent, what, ending,
         result->livelock[0] != '\0' ? "; the group never settles: " : "", result->livelock);
 }

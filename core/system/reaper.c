@@ -26,10 +26,13 @@ static bool drop_privileges(const struct program *program)
 /* Prints why exec failed to stderr. Uses only async-signal-safe calls, as required after fork(). */
 static void print_exec_error(const char *name, int error)
 {
-    const char *why = error == ENOENT   ? ": there is no such program\n"
-                      : error == EACCES ? ": permission denied\n"
-                                        : ": execve failed\n";
+    const char *why = ": execve failed\n";
 
+    if (error == ENOENT) {
+        why = ": there is no such program\n";
+    } else if (error == EACCES) {
+        why = ": permission denied\n";
+    }
     if (write(2, "can't run ", 10) < 0 || write(2, name, strlen(name)) < 0 ||
         write(2, why, strlen(why)) < 0) {
         return; /* stderr is broken, so the exec error can't be printed */

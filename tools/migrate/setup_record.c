@@ -230,11 +230,14 @@ static enum baton_err open_directory(
         close(state);
     }
     if (record->folder < 0) {
-        return !make && (why == ENOENT || why == ENOTDIR)
-                   ? BATON_OK
-                   : baton_fail(
-                         error, BATON_IO, "%s: can't be %s: %s", record->directory,
-                         make ? "created" : "read", strerror(why));
+        bool is_missing = why == ENOENT || why == ENOTDIR;
+
+        if (is_missing && !make) {
+            return BATON_OK;
+        }
+        return baton_fail(
+            error, BATON_IO, "%s: can't be %s: %s", record->directory, make ? "created" : "read",
+            strerror(why));
     }
     if (fstat(record->folder, &st) != 0 || st.st_uid != geteuid() || (st.st_mode & 022) != 0) {
         return baton_fail(

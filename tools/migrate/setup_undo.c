@@ -70,12 +70,9 @@ bool setup_undo_step(struct setup *setup, struct setup_unit *unit)
         ok = setup_set_state(setup, unit, RECORD_UNDONE, NULL, end.detail);
     }
     if (end.outcome != GROUP_OK || ok) {
-        setup_print_result(
-            setup, unit,
-            ok            ? "undone"
-            : end.stopped ? "stopped"
-                          : "failed",
-            end.detail, NULL);
+        const char *failure = end.stopped ? "stopped" : "failed";
+
+        setup_print_result(setup, unit, ok ? "undone" : failure, end.detail, NULL);
     }
     setup->done += ok;
     setup_result_fini(&end);

@@ -58,6 +58,14 @@ static void add_host_names(struct alt_names *names)
     endhostent();
 }
 
+static socklen_t get_address_size(int family)
+{
+    if (family == AF_INET) {
+        return sizeof(struct sockaddr_in);
+    }
+    return family == AF_INET6 ? sizeof(struct sockaddr_in6) : 0;
+}
+
 static void add_addresses(struct alt_names *names)
 {
     struct ifaddrs *all = NULL;
@@ -67,9 +75,7 @@ static void add_addresses(struct alt_names *names)
     getifaddrs(&all);
     for (one = all; one != NULL; one = one->ifa_next) {
         int family = one->ifa_addr != NULL ? one->ifa_addr->sa_family : AF_UNSPEC;
-        socklen_t len = family == AF_INET    ? sizeof(struct sockaddr_in)
-                        : family == AF_INET6 ? sizeof(struct sockaddr_in6)
-                                             : 0;
+        socklen_t len = get_address_size(family);
 
         /* Skip link-local addresses such as fe80::1%eth0: remote clients can't use them. */
         if (len != 0 &&

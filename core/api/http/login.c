@@ -180,9 +180,13 @@ enum api_login api_authenticate(
     known = authorization != NULL ? login_by_token(api, authorization, caller, why, size)
                                   : login_by_certificate(api, request, caller, why, size);
     OPENSSL_cleanse(form, sizeof form);
-    return known                                                              ? API_AUTHENTICATED
-           : authorization != NULL || get_client_certificate(request) != NULL ? API_BAD_CREDENTIALS
-                                                                              : API_NO_CREDENTIALS;
+    if (known) {
+        return API_AUTHENTICATED;
+    }
+    if (authorization != NULL || get_client_certificate(request) != NULL) {
+        return API_BAD_CREDENTIALS;
+    }
+    return API_NO_CREDENTIALS;
 }
 
 /* Detects cross-site requests by Fetch Metadata or Origin (RFC 6454, section 7). A browser sends

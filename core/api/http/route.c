@@ -436,9 +436,11 @@ static void dispatch_request(struct routing *routing)
             routing->request, 413, "limit", "the request body is too large: the limit is 64 KiB");
         return;
     }
-    given = route->keys == NULL ? json_object()
-            : posts             ? parse_body(routing)
-                                : parse_query(routing);
+    if (route->keys == NULL) {
+        given = json_object();
+    } else {
+        given = posts ? parse_body(routing) : parse_query(routing);
+    }
     if (given == NULL) {
         return;
     }

@@ -131,9 +131,8 @@ static void advise(
 static json_t *describe_source(const struct dry_run *dry_run)
 {
     const struct simulation *simulation = dry_run->simulation;
-    const char *kind = dry_run->live != NULL        ? "batond"
-                       : simulation->config != NULL ? "configuration"
-                                                    : "policy";
+    const char *file_kind = simulation->config != NULL ? "configuration" : "policy";
+    const char *kind = dry_run->live != NULL ? "batond" : file_kind;
     const char *file =
         simulation->config != NULL ? simulation->config->file : simulation->policy_file;
     char text[BATON_ERROR_TEXT_MAX];

@@ -188,7 +188,9 @@ static int ensure_probe_row(struct draw_lane *lane, const char *name)
 /* Formats a step's label: its name, with a symbol if the step failed or never ended. */
 static const char *format_step_label(const struct draw_step *step, char *text, size_t size)
 {
-    snprintf(text, size, "%s%s", step->name, step->ok ? "" : step->open ? " …" : " ✕");
+    const char *mark = step->open ? " …" : " ✕";
+
+    snprintf(text, size, "%s%s", step->name, step->ok ? "" : mark);
     return text;
 }
 

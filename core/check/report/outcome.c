@@ -88,6 +88,14 @@ static bool is_overruled(const struct group *g, int node)
     return g->node[node].health.ok == GROUP_YES && condition_find(g, node, CONDITION_FAILED) >= 0;
 }
 
+static const char *explain_unfenced(const struct group *g)
+{
+    if (g->rules.n_fences == 0) {
+        return "the group has no fence";
+    }
+    return g->fence_fails > 0 ? "its fence fails" : "Baton may not fence it";
+}
+
 /* Writes the clause that follows "still DOWN, because". */
 static void explain_outage(const struct controller *controller, struct text_buffer *out)
 {
@@ -95,21 +103,19 @@ static void explain_outage(const struct controller *controller, struct text_buff
     struct controller_service service;
     char guard[2 * GROUP_TEXT_MAX];
 
-    if (g == NULL || g->wanted != GROUP_WANT_RUNNING) {
-        text_append(
-            out, "%s",
-            g == NULL                         ? "batond is not running"
-            : g->wanted == GROUP_WANT_STOPPED ? "the group is stopped"
-                                              : "the group is paused");
+    if (g == NULL) {
+        text_append(out, "batond is not running");
+        return;
+    }
+    if (g->wanted != GROUP_WANT_RUNNING) {
+        text_append(out, "the group is %s", g->wanted == GROUP_WANT_STOPPED ? "stopped" : "paused");
         return;
     }
     controller_assess_service(controller, &service);
     if (g->blocked == GROUP_BLOCKED_UNCONFIRMED) {
         text_append(
             out, "%s is not confirmed stopped, and %s", group_node_name(g, g->blocked_node),
-            g->rules.n_fences == 0 ? "the group has no fence"
-            : g->fence_fails > 0   ? "its fence fails"
-                                   : "Baton may not fence it");
+            explain_unfenced(g));
     } else if (g->blocked != GROUP_BLOCKED_NONE) {
         text_append(out, "the group is blocked: %s", g->blocked_why);
     } else if (controller_explain_refusal(controller, guard, sizeof guard)) {

@@ -105,12 +105,9 @@ static void write_scenario_heading(
         "✕ FAILED");
     xml_writer_add_text(out, " %s, group %s of ", summary->file, summary->group);
     for (i = 0; i < summary->n_nodes; i++) {
-        xml_writer_add_text(
-            out, "%s%s",
-            i == 0                     ? ""
-            : i + 1 < summary->n_nodes ? ", "
-                                       : " and ",
-            summary->node[i]);
+        const char *separator = i + 1 < summary->n_nodes ? ", " : " and ";
+
+        xml_writer_add_text(out, "%s%s", i == 0 ? "" : separator, summary->node[i]);
     }
     xml_writer_add_text(out, ", seed %lld", (long long)summary->seed);
     xml_writer_close(out);

@@ -258,7 +258,10 @@ void run_summary_fini(struct run_summary *summary)
 
 const char *run_summary_verdict(const struct run_summary *summary)
 {
-    return !summary->passed ? "failed" : summary->has_expectations ? "passed" : "ran";
+    if (!summary->passed) {
+        return "failed";
+    }
+    return summary->has_expectations ? "passed" : "ran";
 }
 
 bool run_summary_in_outage(const struct run_summary *summary, int64_t at_ms)

@@ -26,6 +26,17 @@ char *attribute_get_raw(const struct reader *r, const xmlNode *node, const char 
     return config_adopt_text(r->config, xml_copy_attribute(node, name));
 }
 
+static const char *explain_invalid_text(bool is_empty, bool has_control)
+{
+    if (is_empty) {
+        return "the attribute is empty: give a value, or leave it out";
+    }
+    if (has_control) {
+        return "the attribute has a line break or a control character: remove it";
+    }
+    return "the attribute is longer than 4096 characters: shorten it";
+}
+
 char *attribute_get_text(const struct reader *r, const xmlNode *node, const char *name)
 {
     char *value = attribute_get_raw(r, node, name);
@@ -39,9 +50,7 @@ char *attribute_get_text(const struct reader *r, const xmlNode *node, const char
     if (i == 0 || value[i] != '\0' || i > VALUE_MAX) {
         report_add_error(
             r->report, BATON_INVALID, r->file, xml_line(node), "<%s>: %s: %s", node->name, name,
-            i == 0             ? "the attribute is empty: give a value, or leave it out"
-            : value[i] != '\0' ? "the attribute has a line break or a control character: remove it"
-                               : "the attribute is longer than 4096 characters: shorten it");
+            explain_invalid_text(i == 0, value[i] != '\0'));
         return NULL;
     }
     return value;

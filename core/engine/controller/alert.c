@@ -65,6 +65,8 @@ static void explain_pending_move(const struct controller *c, struct controller_a
         const struct group_alert *other = back ? NULL : group_find_open_alert(c->group, why->node);
 
         if (why->to == to) {
+            const char *obstacle = why->legal[0] != '\0' ? why->legal : why->why;
+
             answer->end = CONTROLLER_ALERT_WAITS;
             snprintf(
                 answer->text, sizeof answer->text,
@@ -72,9 +74,7 @@ static void explain_pending_move(const struct controller *c, struct controller_a
                 back ? "failback" : "failover", group_node_name(c->group, why->node),
                 (int)(GROUP_WANTED_MS / 60000),
                 other != NULL ? "the node that would take over has an alarm too, from " : "",
-                other != NULL           ? other->by
-                : why->legal[0] != '\0' ? why->legal
-                                        : why->why);
+                other != NULL ? other->by : obstacle);
             return;
         }
     }

@@ -47,11 +47,16 @@ void controller_restart_timer(
 /* Returns the event name under which a journal record is logged, or NULL if it is not logged. */
 static const char *log_event_name(const struct group_record *record)
 {
-    return group_record_is_notice(record)    ? group_notice_name(record->notice)
-           : group_record_is_step(record)    ? "step"
-           : record->kind == GROUP_REC_GRANT ? "grant"
-           : record->kind == GROUP_REC_PROBE ? "probe"
-                                             : NULL;
+    if (group_record_is_notice(record)) {
+        return group_notice_name(record->notice);
+    }
+    if (group_record_is_step(record)) {
+        return "step";
+    }
+    if (record->kind == GROUP_REC_GRANT) {
+        return "grant";
+    }
+    return record->kind == GROUP_REC_PROBE ? "probe" : NULL;
 }
 
 static void log_record(struct controller *c, const char *event, const struct group_record *record)

@@ -324,13 +324,14 @@ static void start_probe(struct schedule_slot *slot, bool periodic)
     slot->periodic = periodic;
     slot->turn = (struct server_turn){
         .member = policy_get_member(slot->controller->policy, slot->node),
-        .class = slot->timeouts > 0 ? SERVER_RETRY
-                 : is_first         ? SERVER_STEP
-                                    : SERVER_CHECK,
+        .class = is_first ? SERVER_STEP : SERVER_CHECK,
         .awaited = !periodic || is_first,
         .on_granted = on_turn_granted,
         .arg = slot,
     };
+    if (slot->timeouts > 0) {
+        slot->turn.class = SERVER_RETRY;
+    }
     run_probe(slot);
 }
 

@@ -96,13 +96,11 @@ static void assess_probe(const struct controller *c, int probe, struct controlle
         bool counts = health->status == GROUP_FAIL && (rules->needed || n->fsm.state != FSM_ACTIVE);
         bool reached = !n->identity.stranger && n->contact.heard_ms >= health->since_ms &&
                        group_is_node_reachable(g, service->node);
+        enum controller_service_level level = reached ? SERVICE_DOWN : SERVICE_UNREACHABLE;
 
         add_finding(
-            service,
-            !counts   ? SERVICE_IN_DOUBT
-            : reached ? SERVICE_DOWN
-                      : SERVICE_UNREACHABLE,
-            "On %s, the %s %s fails: %s", n->name, kind, rules->name, health->detail);
+            service, counts ? level : SERVICE_IN_DOUBT, "On %s, the %s %s fails: %s", n->name, kind,
+            rules->name, health->detail);
     } else if (health->last == GROUP_UNKNOWN && health->run > 0) {
         /* A broken login, to the node or to an API of the service, does not affect clients. */
         if (overdue &&

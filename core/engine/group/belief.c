@@ -74,10 +74,13 @@ void belief_apply(struct group *g, struct group_effects *fx, int node, enum evid
     if ((rules[evidence].from & BIT(n->status.belief)) == 0) {
         return;
     }
-    scope = evidence == EVIDENCE_SEEN ? n->status.boot
-            : evidence == EVIDENCE_START || evidence == EVIDENCE_FENCED
-                ? 0
-                : count_exclusive_resources(&g->rules);
+    if (evidence == EVIDENCE_SEEN) {
+        scope = n->status.boot;
+    } else if (evidence == EVIDENCE_START || evidence == EVIDENCE_FENCED) {
+        scope = 0;
+    } else {
+        scope = count_exclusive_resources(&g->rules);
+    }
     if (n->status.belief == rules[evidence].to && n->status.belief_scope == scope) {
         return;
     }
@@ -318,21 +321,29 @@ void belief_invalidate_node(struct group *g, struct group_effects *fx, int node)
     g->node[node].status.failing_ms = 0;
 }
 
+/* Returns true if the operation in progress keeps the node's status from proving a stop. */
+static bool awaits_operation(const struct group *g, int node)
+{
+    if (!operation_is_on_node(g, node) || operation_has_kind(g, DECISION_FENCE)) {
+        return false;
+    }
+    return !g->node[node].status.shutting_down || step_starts_resource(g);
+}
+
 void belief_check_stop_proof(struct group *g, struct group_effects *fx, int node)
 {
     const struct group_node *n = &g->node[node];
     bool rebooted = n->status.belief == GROUP_MAY_RUN && n->status.belief_scope != 0 &&
                     n->status.boot != 0 && n->status.boot != n->status.belief_scope;
+    bool is_stopped = n->status.running == GROUP_NO && n->status.listener[0] == '\0';
 
-    if (n->status.running == GROUP_NO && n->status.listener[0] == '\0' &&
-        !fencing_token_is_unverified(g, node) &&
-        (!operation_is_on_node(g, node) || operation_has_kind(g, DECISION_FENCE) ||
-         (n->status.shutting_down && !step_starts_resource(g)))) {
-        belief_apply(
-            g, fx, node,
-            n->status.shutting_down ? EVIDENCE_STOPPED
-            : rebooted              ? EVIDENCE_REBOOTED
-                                    : EVIDENCE_NOT_SEEN);
+    if (!is_stopped || fencing_token_is_unverified(g, node) || awaits_operation(g, node)) {
+        return;
+    }
+    if (n->status.shutting_down) {
+        belief_apply(g, fx, node, EVIDENCE_STOPPED);
+    } else {
+        belief_apply(g, fx, node, rebooted ? EVIDENCE_REBOOTED : EVIDENCE_NOT_SEEN);
     }
 }
 

@@ -113,6 +113,15 @@ static int find_blocking_node(
     return GROUP_NOBODY;
 }
 
+static const char *explain_unblocking(
+    const struct group *g, const struct decision_row *row, int node)
+{
+    if (group_node_is_clear(&g->node[node])) {
+        return "the node is confirmed stopped";
+    }
+    return facts_is_seen(g, node) ? "the node answers and no longer blocks the group" : row->why;
+}
+
 /* Blocks the group only for lasting problems. A failover that waits for an operator's approval
  * keeps waiting while the service is only restarted on the same node. */
 void blocked_update(
@@ -142,11 +151,7 @@ void blocked_update(
                     (node == g->owner && (facts->set & DECISION_PARTIAL) != 0));
         }
     } else if (g->blocked == GROUP_BLOCKED_UNCONFIRMED) {
-        blocked_clear(
-            g, fx,
-            group_node_is_clear(&g->node[blocking_node]) ? "the node is confirmed stopped"
-            : facts_is_seen(g, blocking_node) ? "the node answers and no longer blocks the group"
-                                              : row->why);
+        blocked_clear(g, fx, explain_unblocking(g, row, blocking_node));
     } else if (
         g->blocked != GROUP_BLOCKED_ASK || row->operation != DECISION_START ||
         !facts_needs_approval(g)) {

@@ -236,9 +236,10 @@ static enum group_move_kind choose_move_kind(
 
     switch (row->operation) {
     case DECISION_START:
-        return on_owner       ? GROUP_MOVE_RESTORE
-               : g->was_owned ? GROUP_MOVE_FAILOVER
-                              : GROUP_MOVE_START;
+        if (on_owner) {
+            return GROUP_MOVE_RESTORE;
+        }
+        return g->was_owned ? GROUP_MOVE_FAILOVER : GROUP_MOVE_START;
     case DECISION_STOP:
     case DECISION_FENCE:
         return on_owner && (facts->set & DECISION_AWAY) != 0 && row->needs != DECISION_UNPROVEN &&
@@ -251,6 +252,16 @@ static enum group_move_kind choose_move_kind(
     default:
         return GROUP_MOVE_NONE;
     }
+}
+
+static const char *explain_lost_service(const struct group *g)
+{
+    const struct group_node *owner = &g->node[g->owner];
+
+    if (owner->status.shutting_down) {
+        return "it is shutting down";
+    }
+    return group_is_silent(g, g->owner) ? "the server is silent" : owner->status.why;
 }
 
 static void begin_move(
@@ -270,11 +281,7 @@ static void begin_move(
     } else if (kind != GROUP_MOVE_EVICT && g->owner != GROUP_NOBODY) {
         const struct group_node *owner = &g->node[g->owner];
 
-        FORMAT_TEXT(
-            why, "%s does not serve: %s", owner->name,
-            owner->status.shutting_down    ? "it is shutting down"
-            : group_is_silent(g, g->owner) ? "the server is silent"
-                                           : owner->status.why);
+        FORMAT_TEXT(why, "%s does not serve: %s", owner->name, explain_lost_service(g));
         if (owner->status.failing_ms != 0 && !owner->failures.proven && !g->shadow) {
             failures_count_start(
                 g, g->owner, false); /* The service has died soon after its start. */

@@ -44,11 +44,13 @@ static struct group_record *add_record(
 
 static const char *move_title(const struct group *g)
 {
-    return g->move.kind == GROUP_MOVE_REMEDIATION
-               ? g->rules.remediation[g->move.remediation].action.name
-           : g->move.kind == GROUP_MOVE_RESTORE && g->move.by_operator
-               ? "restart"
-               : group_move_kind_name(g->move.kind);
+    if (g->move.kind == GROUP_MOVE_REMEDIATION) {
+        return g->rules.remediation[g->move.remediation].action.name;
+    }
+    if (g->move.kind == GROUP_MOVE_RESTORE && g->move.by_operator) {
+        return "restart";
+    }
+    return group_move_kind_name(g->move.kind);
 }
 
 void move_begin(
@@ -114,19 +116,25 @@ static void announce_end(
             move_title(g), target, (long long)(g->now_ms - move->began_ms), (long long)g->epoch);
     }
 }
+
+static enum fsm_event choose_end_event(const struct group *g, bool done)
+{
+    if (done) {
+        return FSM_COMPLETED;
+    }
+    if (g->owner == g->move.target) {
+        return FSM_FAILED;
+    }
+    return g->move.granted ? FSM_LOST : FSM_CANCELLED;
+}
+
 static void update_target_state(
     struct group *g, struct group_effects *fx, bool done, const char *why)
 {
     int target = g->move.target;
 
     if (group_move_changes_owner(g->move.kind)) {
-        node_apply_transition(
-            g, fx, target,
-            done                 ? FSM_COMPLETED
-            : g->owner == target ? FSM_FAILED
-            : g->move.granted    ? FSM_LOST
-                                 : FSM_CANCELLED,
-            why);
+        node_apply_transition(g, fx, target, choose_end_event(g, done), why);
     }
 }
 

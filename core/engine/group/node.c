@@ -447,6 +447,18 @@ bool node_is_silent_owner(const struct group *g, int node)
     return node == g->owner && group_is_silent(g, node) && !is_excused;
 }
 
+/* Returns why the node may not serve whatever its probes say, or NULL. */
+static const char *explain_barred(const struct group_node *n)
+{
+    if (n->maintenance.why[0] != '\0') {
+        return n->maintenance.why;
+    }
+    if (n->identity.stranger) {
+        return fencing_token_missing_text;
+    }
+    return n->status.shutting_down ? "it is shutting down" : NULL;
+}
+
 /* Computes the node's health from the policy's verdict. Whatever that is, an owner is unhealthy if
  * it is silent or does not serve, but not because its state is unknown. A node that is barred from
  * becoming the owner is unhealthy too. */
@@ -454,10 +466,7 @@ void node_update_health(struct group *g, int node)
 {
     struct group_node *n = &g->node[node];
     enum group_answer healthy;
-    const char *barred = n->maintenance.why[0] != '\0' ? n->maintenance.why
-                         : n->identity.stranger        ? fencing_token_missing_text
-                         : n->status.shutting_down     ? "it is shutting down"
-                                                       : NULL;
+    const char *barred = explain_barred(n);
     char why[GROUP_TEXT_MAX];
 
     SET_TEXT(why, n->health.verdict_why);

@@ -69,9 +69,10 @@ static int64_t stop_timeout_ms(const struct group *g, int node, int resource)
 static const struct group_action_rules *find_action_rules(
     const struct group *g, enum group_step_kind kind, int action)
 {
-    return kind == GROUP_STEP_FENCE         ? &g->rules.fence[action]
-           : kind == GROUP_STEP_REMEDIATION ? &g->rules.remediation[action].action
-                                            : NULL;
+    if (kind == GROUP_STEP_FENCE) {
+        return &g->rules.fence[action];
+    }
+    return kind == GROUP_STEP_REMEDIATION ? &g->rules.remediation[action].action : NULL;
 }
 
 static int64_t step_timeout_ms(const struct group *g, const struct group_step_state *step)
@@ -101,9 +102,10 @@ int group_step_max_attempts(const struct group *group, enum group_step_kind kind
 {
     const struct group_action_rules *rules = find_action_rules(group, kind, action);
 
-    return rules != NULL              ? rules->attempts
-           : kind == GROUP_STEP_START ? group->rules.start_attempts
-                                      : 1;
+    if (rules != NULL) {
+        return rules->attempts;
+    }
+    return kind == GROUP_STEP_START ? group->rules.start_attempts : 1;
 }
 
 bool step_has_timed_out(const struct group *g)

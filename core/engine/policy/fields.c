@@ -231,10 +231,16 @@ bool table_has_metatable(lua_State *L, int index, int meta_ref)
 
 static int find_metatable(const struct policy *policy, const char *what)
 {
-    return strcmp(what, "probe") == 0   ? policy->probe_meta_ref
-           : strcmp(what, "check") == 0 ? policy->check_meta_ref
-           : strcmp(what, "step") == 0  ? policy->step_meta_ref
-                                        : policy->action_meta_ref;
+    if (strcmp(what, "probe") == 0) {
+        return policy->probe_meta_ref;
+    }
+    if (strcmp(what, "check") == 0) {
+        return policy->check_meta_ref;
+    }
+    if (strcmp(what, "step") == 0) {
+        return policy->step_meta_ref;
+    }
+    return policy->action_meta_ref;
 }
 
 /* Adds the action's `effect` name ("address.add"), if any, to the policy's list of such names. */

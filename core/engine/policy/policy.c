@@ -429,15 +429,12 @@ int64_t policy_max_move_ms(const struct policy_table *table)
 
     for (int i = 0; i < table->rules.n_resources; i++) {
         const struct group_resource_rules *r = &table->rules.resource[i];
-        bool address = table->rules.resource[i].address;
+        int64_t default_stop_ms = r->address ? address_ms : stop_ms;
+        int64_t default_start_ms = r->address ? address_ms : start_ms;
 
-        sum_ms += kill_ms + (r->stop_timeout_ms > 0 ? r->stop_timeout_ms
-                             : address              ? address_ms
-                                                    : stop_ms);
+        sum_ms += kill_ms + (r->stop_timeout_ms > 0 ? r->stop_timeout_ms : default_stop_ms);
         /* A start that times out is repeated with twice the time. */
-        sum_ms += 3 * (r->start_timeout_ms > 0 ? r->start_timeout_ms
-                       : address               ? address_ms
-                                               : start_ms);
+        sum_ms += 3 * (r->start_timeout_ms > 0 ? r->start_timeout_ms : default_start_ms);
     }
     return sum_ms;
 }

@@ -171,10 +171,13 @@ static bool has_host(const struct world_request *request, const char *address)
 static bool uses_node_address(const struct policy *policy, const struct policy_probe *probe)
 {
     const struct world_request *request = &probe->request;
-    const char *host = request->kind == WORLD_TCP    ? request->u.tcp.host
-                       : request->kind == WORLD_MAIL ? request->u.mail.host
-                                                     : NULL;
+    const char *host = NULL;
 
+    if (request->kind == WORLD_TCP) {
+        host = request->u.tcp.host;
+    } else if (request->kind == WORLD_MAIL) {
+        host = request->u.mail.host;
+    }
     if (!probe->scripted && request->kind == WORLD_HTTP) {
         return has_host(request, policy->site->node[0].address);
     }
@@ -312,17 +315,24 @@ int policy_probe_port(const struct policy_probe *probe)
     const struct world_request *request = &probe->request;
     const char *host, *colon;
 
-    if (probe->scripted || request->kind != WORLD_HTTP) {
-        return probe->scripted               ? 0
-               : request->kind == WORLD_TCP  ? request->u.tcp.port
-               : request->kind == WORLD_MAIL ? request->u.mail.port
-                                             : 0;
+    if (probe->scripted) {
+        return 0;
+    }
+    if (request->kind == WORLD_TCP) {
+        return request->u.tcp.port;
+    }
+    if (request->kind == WORLD_MAIL) {
+        return request->u.mail.port;
+    }
+    if (request->kind != WORLD_HTTP) {
+        return 0;
     }
     host = strstr(request->u.http.url, "//");
     host = host != NULL ? host + 2 : request->u.http.url;
     colon = host + (host[0] == '[' ? strcspn(host, "]") : 0);
     colon += strcspn(colon, ":/");
-    return *colon == ':'                                   ? (int)strtol(colon + 1, NULL, 10)
-           : strncmp(request->u.http.url, "https", 5) == 0 ? 443
-                                                           : 80;
+    if (*colon == ':') {
+        return (int)strtol(colon + 1, NULL, 10);
+    }
+    return strncmp(request->u.http.url, "https", 5) == 0 ? 443 : 80;
 }

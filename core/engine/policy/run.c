@@ -29,6 +29,14 @@ static bool is_glue(const struct policy *policy, const lua_Debug *ar)
     return strcmp(source_file_name(ar), policy->file[0]) == 0;
 }
 
+static int get_fallback_line(const struct policy *policy)
+{
+    if (policy->blame_line > 0) {
+        return policy->blame_line;
+    }
+    return policy->table_line > 0 ? policy->table_line : 1;
+}
+
 void host_format_location(lua_State *L, bool outside, char *buffer, size_t size)
 {
     const struct policy *policy = host_get_policy(L);
@@ -41,11 +49,7 @@ void host_format_location(lua_State *L, bool outside, char *buffer, size_t size)
             return;
         }
     }
-    snprintf(
-        buffer, size, "%s:%d", policy->file[1],
-        policy->blame_line > 0   ? policy->blame_line
-        : policy->table_line > 0 ? policy->table_line
-                                 : 1);
+    snprintf(buffer, size, "%s:%d", policy->file[1], get_fallback_line(policy));
 }
 
 int host_current_line(lua_State *L)
@@ -248,13 +252,21 @@ static void describe_failure(
     }
 }
 
+/* CPU time is extrapolated from a sample of the resumes; loading is always measured. Returns for
+ * how many resumes this one stands, or 0 if it is not measured. */
+static int sample_resume(struct policy *policy)
+{
+    if (policy->loading) {
+        return 1;
+    }
+    policy->limits.resumes++;
+    return policy->limits.resumes % HOST_SAMPLED == 0 ? HOST_SAMPLED : 0;
+}
+
 enum run_end host_resume(
     struct policy *policy, lua_State *co, int nargs, int *nresults, struct run_failure *failure)
 {
-    /* Extrapolate CPU time from a sample of the resumes. Loading is always measured. */
-    int weight = policy->loading                                ? 1
-                 : ++policy->limits.resumes % HOST_SAMPLED == 0 ? HOST_SAMPLED
-                                                                : 0;
+    int weight = sample_resume(policy);
     int64_t began_ns = weight > 0 ? world_cpu_time_ns(policy->world) : 0;
     int status;
 

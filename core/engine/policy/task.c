@@ -149,15 +149,21 @@ static void defer_tasks(struct policy *policy)
     }
 }
 
+static struct policy_task *choose_first_task(struct policy_task *task, struct policy_task *root)
+{
+    if (task->result != NULL) {
+        return task;
+    }
+    return task->policy->resume_timer == 0 ? find_ready_task(root) : NULL;
+}
+
 /* Resumes the ready Lua tasks in the tree of `task` until its root ends or all wait, and returns
  * the root. A task with an I/O result runs even during a pause, as the result is short-lived. */
 static struct policy_task *run_ready_tasks(struct policy_task *task)
 {
     struct policy_task *root = task_find_root(task);
     struct policy *policy = task->policy;
-    struct policy_task *next = task->result != NULL        ? task
-                               : policy->resume_timer == 0 ? find_ready_task(root)
-                                                           : NULL;
+    struct policy_task *next = choose_first_task(task, root);
     int64_t began_ms = world_now_ms(policy->world);
 
     while (next != NULL) {

@@ -234,12 +234,16 @@ static void set_default_reason(
         return;
     }
     tally_probes(policy, node, &tally);
-    snprintf(
-        verdict->why, sizeof verdict->why, "%s",
-        tally.words[0] != '\0' && verdict->answer != GROUP_YES ? tally.words
-        : verdict->answer == GROUP_YES                         ? yes
-        : verdict->answer == GROUP_NO                          ? no
-                                      : "the policy returned nil (unknown)");
+    const char *why = "the policy returned nil (unknown)";
+
+    if (verdict->answer == GROUP_YES) {
+        why = yes;
+    } else if (tally.words[0] != '\0') {
+        why = tally.words;
+    } else if (verdict->answer == GROUP_NO) {
+        why = no;
+    }
+    snprintf(verdict->why, sizeof verdict->why, "%s", why);
 }
 
 /* Explains why a node is healthy. A probe without a result does not count against it, but has not

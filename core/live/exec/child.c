@@ -180,12 +180,19 @@ static bool spawn_child(
     return failed == 0;
 }
 
+/* Returns the file for the child's stdin, or NULL if stdin is a pipe. */
+static const char *choose_input_file(const struct child_setup *setup)
+{
+    if (setup->input_len > 0 || setup->keep_stdin) {
+        return NULL;
+    }
+    return setup->input_file != NULL ? setup->input_file : "/dev/null";
+}
+
 struct child *child_start(
     struct children *children, const struct child_setup *setup, char *why, size_t why_size)
 {
-    const char *file = setup->input_len > 0 || setup->keep_stdin ? NULL
-                       : setup->input_file != NULL               ? setup->input_file
-                                                                 : "/dev/null";
+    const char *file = choose_input_file(setup);
     struct spawn_pipes pipes;
     struct child *child;
     int argc;

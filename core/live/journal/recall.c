@@ -27,9 +27,10 @@ static int find_node(const struct site *site, const char *name)
 
 static int parse_outcome(const char *name)
 {
-    return strcmp(name, group_outcome_name(GROUP_OK)) == 0     ? GROUP_OK
-           : strcmp(name, group_outcome_name(GROUP_FAIL)) == 0 ? GROUP_FAIL
-                                                               : GROUP_UNKNOWN;
+    if (strcmp(name, group_outcome_name(GROUP_OK)) == 0) {
+        return GROUP_OK;
+    }
+    return strcmp(name, group_outcome_name(GROUP_FAIL)) == 0 ? GROUP_FAIL : GROUP_UNKNOWN;
 }
 
 static int64_t get_column_int64(sqlite3_stmt *stmt, int column)

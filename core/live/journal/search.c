@@ -19,8 +19,15 @@ struct search {
 static size_t decode_utf8(const char *text, wint_t *c)
 {
     unsigned char lead = (unsigned char)text[0];
-    size_t len = lead >= 0xF0 ? 4 : lead >= 0xE0 ? 3 : lead >= 0xC0 ? 2 : 1, i;
+    size_t len = 1, i;
 
+    if (lead >= 0xF0) {
+        len = 4;
+    } else if (lead >= 0xE0) {
+        len = 3;
+    } else if (lead >= 0xC0) {
+        len = 2;
+    }
     *c = len == 1 ? lead : lead & (0x7FU >> len);
     for (i = 1; i < len; i++) {
         if (((unsigned char)text[i] & 0xC0) != 0x80) {
@@ -34,8 +41,15 @@ static size_t decode_utf8(const char *text, wint_t *c)
 static size_t encode_utf8(wint_t c, char *out)
 {
     static const unsigned char lead[] = {0, 0, 0xC0, 0xE0, 0xF0};
-    size_t len = c < 0x80 ? 1 : c < 0x800 ? 2 : c < 0x10000 ? 3 : 4, i;
+    size_t len = 4, i;
 
+    if (c < 0x80) {
+        len = 1;
+    } else if (c < 0x800) {
+        len = 2;
+    } else if (c < 0x10000) {
+        len = 3;
+    }
     for (i = len - 1; i > 0; i--) {
         out[i] = (char)(0x80 | (c & 0x3F));
         c >>= 6;

@@ -139,9 +139,13 @@ static void parse_marker_line(struct frame_response *answer, struct frame_stream
 
     stream->marker[stream->marker_len] = '\0';
     stream->marker_len = 0;
-    stream->target = strcmp(text, "out\n") == 0   ? &answer->out
-                     : strcmp(text, "err\n") == 0 ? &answer->err
-                                                  : NULL;
+    if (strcmp(text, "out\n") == 0) {
+        stream->target = &answer->out;
+    } else if (strcmp(text, "err\n") == 0) {
+        stream->target = &answer->err;
+    } else {
+        stream->target = NULL;
+    }
     stream->ended = strncmp(text, "end ", 4) == 0 &&
                     (stream != &answer->stream[0] || parse_end_line(answer, text + 4));
     answer->begun = true;

@@ -99,9 +99,10 @@ static enum world_outcome classify_exit(struct node_call *call, int code)
     } else {
         format_detail(call, "exit %d%s%s", code, get_separator(call->last_line), call->last_line);
     }
-    return code == 0                                     ? WORLD_OK
-           : !call->windows && child_is_unrunnable(code) ? WORLD_UNKNOWN
-                                                         : WORLD_FAIL;
+    if (code == 0) {
+        return WORLD_OK;
+    }
+    return !call->windows && child_is_unrunnable(code) ? WORLD_UNKNOWN : WORLD_FAIL;
 }
 
 /* Converts a node's response to a floating address request, whose output is an interface or another
@@ -193,9 +194,13 @@ static void interpret_response(
     switch (response->status) {
     case FRAME_EXITED:
         result->code = response->code;
-        result->outcome = call->kind == WORLD_EXEC      ? classify_exit(call, response->code)
-                          : call->kind == WORLD_ADDRESS ? interpret_address(call, result)
-                                                        : interpret_token(call, result);
+        if (call->kind == WORLD_EXEC) {
+            result->outcome = classify_exit(call, response->code);
+        } else if (call->kind == WORLD_ADDRESS) {
+            result->outcome = interpret_address(call, result);
+        } else {
+            result->outcome = interpret_token(call, result);
+        }
         break;
     case FRAME_TIMEOUT:
         result->terminated = true;
@@ -282,10 +287,13 @@ static void on_job_done(struct session_job *job, struct frame_response *response
     if (response != NULL && error == NULL) {
         interpret_response(call, response, &result);
         result.denied = result.outcome == WORLD_UNKNOWN && !result.terminated;
-        record_share_login(
-            call, response->status == FRAME_SHARE_REFUSED ? LOCKOUT_REFUSED
-                  : result.outcome == WORLD_OK            ? LOCKOUT_ACCEPTED
-                                                          : LOCKOUT_UNANSWERED);
+        if (response->status == FRAME_SHARE_REFUSED) {
+            record_share_login(call, LOCKOUT_REFUSED);
+        } else if (result.outcome == WORLD_OK) {
+            record_share_login(call, LOCKOUT_ACCEPTED);
+        } else {
+            record_share_login(call, LOCKOUT_UNANSWERED);
+        }
     } else if (call->detail[0] == '\0') { /* keep the error from the earlier try without sudo */
         result.detail = error;
     }

@@ -569,10 +569,16 @@ const char *session_wait_reason(const struct session_job *job)
 {
     const struct session_pool *pool = job->pool;
 
-    return pool == NULL                                 ? NULL
-           : pool->start_error[0] != '\0'               ? pool->start_error
-           : count_sessions(pool, SESSION_STARTING) > 0 ? "the login gets no answer yet"
-                                                        : "all sessions are busy";
+    if (pool == NULL) {
+        return NULL;
+    }
+    if (pool->start_error[0] != '\0') {
+        return pool->start_error;
+    }
+    if (count_sessions(pool, SESSION_STARTING) > 0) {
+        return "the login gets no answer yet";
+    }
+    return "all sessions are busy";
 }
 
 void session_cancel_job(struct session_job *job)

@@ -102,9 +102,10 @@ static void copy_address(struct shared_call *call, const struct world_request *f
 /* Returns the built-in command for the words of a call. */
 static const char *get_builtin(const struct world_request *wanted)
 {
-    return wanted->kind == WORLD_EXEC || wanted->u.address.op == WORLD_ADDRESS_PRESENT ? FINGERPRINT
-           : wanted->u.address.op == WORLD_ADDRESS_UNIQUE ? "baton:unique"
-                                                          : "baton:announce";
+    if (wanted->kind == WORLD_EXEC || wanted->u.address.op == WORLD_ADDRESS_PRESENT) {
+        return FINGERPRINT;
+    }
+    return wanted->u.address.op == WORLD_ADDRESS_UNIQUE ? "baton:unique" : "baton:announce";
 }
 
 /* ---- Results ---- */

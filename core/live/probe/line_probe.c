@@ -327,9 +327,8 @@ static bool handle_reply(struct probe *probe)
 {
     const struct step *step = probe->step;
     bool expected = begins_with_any(probe->line, step->expect);
-    int next = !expected                               ? step->other_next
-               : step == SMTP_EHLO && probe->pipelines ? SMTP_PIPELINED
-                                                       : step->next;
+    int usual_next = step == SMTP_EHLO && probe->pipelines ? SMTP_PIPELINED : step->next;
+    int next = expected ? usual_next : step->other_next;
 
     if (step->step_kind != CLOSING) {
         save_reply_code(probe);
@@ -411,11 +410,12 @@ static void read_replies(struct probe *probe)
     }
     if (is_banner_complete(probe, n == 0)) {
         evaluate_banner(probe);
-    } else if (n <= 0 || probe->received > REPLIES_MAX_BYTES) {
-        report_closed(
-            probe, n < 0    ? tcp_client_strerror(errno)
-                   : n == 0 ? "closed"
-                            : "the server's answer is too long");
+    } else if (n < 0) {
+        report_closed(probe, tcp_client_strerror(errno));
+    } else if (n == 0) {
+        report_closed(probe, "closed");
+    } else if (probe->received > REPLIES_MAX_BYTES) {
+        report_closed(probe, "the server's answer is too long");
     }
 }
 

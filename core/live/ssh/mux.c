@@ -239,7 +239,10 @@ struct mux *mux_open_session(
          streams_start(&mux->streams, setup, &pipes) && request_session(mux->fd, command) &&
          send_descriptor(mux->fd, pipes.in[0]) && send_descriptor(mux->fd, pipes.out[1]) &&
          send_descriptor(mux->fd, pipes.err[1]); /* the ssh master starts the command now */
-    mux->error = ok ? 0 : errno != 0 ? errno : EIO;
+    mux->error = 0;
+    if (!ok) {
+        mux->error = errno != 0 ? errno : EIO;
+    }
     spawn_pipes_close(&pipes);
     if (is_master_gone(mux->error)) {
         mux_close_session(mux);

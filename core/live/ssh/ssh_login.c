@@ -195,10 +195,13 @@ void ssh_login_back_off(struct ssh_endpoint *endpoint, const char *why)
 {
     struct ssh_login *login = &endpoint->login;
     int last = sizeof pause_refused_s / sizeof pause_refused_s[0] - 1;
-    int pause_s = login->stage == SSH_LOGIN_GREETED     ? PAUSE_BROKEN_S
-                  : login->stage == SSH_LOGIN_CONNECTED ? PAUSE_DROPPED_S
-                                                        : 0;
+    int pause_s = 0;
 
+    if (login->stage == SSH_LOGIN_GREETED) {
+        pause_s = PAUSE_BROKEN_S;
+    } else if (login->stage == SSH_LOGIN_CONNECTED) {
+        pause_s = PAUSE_DROPPED_S;
+    }
     if (why != NULL) {
         append_error(login, why);
     }

@@ -17,9 +17,10 @@
 
 int winrm_http_port(const struct winrm_http *http)
 {
-    return http->host->port != 0 ? http->host->port
-           : http->tls           ? CONFIG_WINRM_HTTPS_PORT
-                                 : CONFIG_WINRM_HTTP_PORT;
+    if (http->host->port != 0) {
+        return http->host->port;
+    }
+    return http->tls ? CONFIG_WINRM_HTTPS_PORT : CONFIG_WINRM_HTTP_PORT;
 }
 
 void winrm_http_format_url(const struct winrm_http *http, char *url, size_t size)

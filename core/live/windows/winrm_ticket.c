@@ -315,11 +315,13 @@ static void finish_fetch(struct winrm_ticket *ticket, struct live *live)
         return;
     }
     ticket->pending = NULL;
-    lockout_end_attempt(
-        live->lockout, &fetch->attempt,
-        fetch->logged_in     ? LOCKOUT_ACCEPTED
-        : was_refused(fetch) ? LOCKOUT_REFUSED
-                             : LOCKOUT_UNANSWERED);
+    if (fetch->logged_in) {
+        lockout_end_attempt(live->lockout, &fetch->attempt, LOCKOUT_ACCEPTED);
+    } else if (was_refused(fetch)) {
+        lockout_end_attempt(live->lockout, &fetch->attempt, LOCKOUT_REFUSED);
+    } else {
+        lockout_end_attempt(live->lockout, &fetch->attempt, LOCKOUT_UNANSWERED);
+    }
     replace_fetch(&ticket->failed, NULL);
     replace_fetch(fetch->error == 0 ? &ticket->valid : &ticket->failed, fetch);
 }

@@ -128,6 +128,14 @@ static bool has_same_addresses(const struct site *a, const struct site *b)
     return is_same;
 }
 
+static const char *get_change_name(bool is_new, bool changed)
+{
+    if (is_new) {
+        return "new";
+    }
+    return changed ? "changed" : "unchanged";
+}
+
 /* Returns the schema ReloadedGroup of openapi.json. Check `error`. */
 static json_t *preview_group(
     struct daemon *daemon, struct daemon_config *config, const char *name, bool changed,
@@ -161,10 +169,7 @@ static json_t *preview_group(
     simulation_free(dry_run.simulation);
     simulation_free(dry_run.edited);
     return json_pack(
-        "{s:s,s:s,s:o*,s:o,s:o?}", "name", name, "change",
-        is_new    ? "new"
-        : changed ? "changed"
-                  : "unchanged",
+        "{s:s,s:s,s:o*,s:o,s:o?}", "name", name, "change", get_change_name(is_new, changed),
         "parts", parts, "failures", changes, "dry_run", report);
 }
 

@@ -228,9 +228,11 @@ static enum baton_err search_breadth_first(
 
     search->work.prefix = bare;
     /* Starting with no node or two nodes serving counts as a fault. */
-    search->work.n_units = setup->faults == 0             ? 1
-                           : setup->run.site->n_nodes > 1 ? SEQUENCE_STARTS
-                                                          : SEQUENCE_STARTS - 1;
+    if (setup->faults == 0) {
+        search->work.n_units = 1;
+    } else {
+        search->work.n_units = setup->run.site->n_nodes > 1 ? SEQUENCE_STARTS : SEQUENCE_STARTS - 1;
+    }
     search->work.bare = search->work.keep_points = true;
     err = run_level(search, found, error);
     search->work.bare = false;

@@ -245,14 +245,12 @@ static void format_current_fault(
         snprintf(text, size, "--seeds 1 --seed %lld", (long long)atomic_load(&trial->seed));
     } else if (action->kind == SCENARIO_FAULT) {
         snprintf(text, size, "%s at %.3f s", sim_fault_definition(action->fault.kind)->name, at_s);
+    } else if (action->kind == SCENARIO_COMMAND) {
+        snprintf(text, size, "%s at %.3f s", group_command_name(action->command), at_s);
+    } else if (action->kind == SCENARIO_RELOAD) {
+        snprintf(text, size, "reload at %.3f s", at_s);
     } else {
-        snprintf(
-            text, size, "%s at %.3f s",
-            action->kind == SCENARIO_COMMAND  ? group_command_name(action->command)
-            : action->kind == SCENARIO_RELOAD ? "reload"
-            : action->second                  ? "second_group"
-                                              : "kill_daemon",
-            at_s);
+        snprintf(text, size, "%s at %.3f s", action->second ? "second_group" : "kill_daemon", at_s);
     }
 }
 

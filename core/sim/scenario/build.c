@@ -59,9 +59,11 @@ static void create_world(struct run *run)
     }
     for (i = 0; i < site->n_nodes; i++) {
         sim_add_node(sim, site->node[i].name, site->node[i].address);
-        sim->node[i].system = site->node[i].transport == NULL   ? SIM_ANY_SYSTEM
-                              : is_windows_node(&site->node[i]) ? SIM_WINDOWS
-                                                                : SIM_LINUX;
+        if (site->node[i].transport == NULL) {
+            sim->node[i].system = SIM_ANY_SYSTEM;
+        } else {
+            sim->node[i].system = is_windows_node(&site->node[i]) ? SIM_WINDOWS : SIM_LINUX;
+        }
     }
     sim->home = site_find_controller(site);
     /* A node of a Windows NLB cluster has all addresses of the cluster, or none. */

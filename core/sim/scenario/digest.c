@@ -12,7 +12,11 @@ static uint64_t hash_elapsed_time(uint64_t hash, int64_t now_ms, int64_t then_ms
 {
     int64_t age_ms = now_ms - then_ms;
 
-    age_ms = age_ms < 0 ? 0 : age_ms > AGE_MAX_MS ? AGE_MAX_MS : age_ms;
+    if (age_ms < 0) {
+        age_ms = 0;
+    } else if (age_ms > AGE_MAX_MS) {
+        age_ms = AGE_MAX_MS;
+    }
     return hash_mix(hash, (uint64_t)(age_ms / AGE_STEP_MS));
 }
 

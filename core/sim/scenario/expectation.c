@@ -44,11 +44,11 @@ static void check_state(struct run *run, int i, const struct interval *s)
 
     if (expect->by_ms >= 0) {
         if (overlaps_time_range(s, expect->from_ms, expect->by_ms) && !watch->met) {
+            int64_t first_ms = s->from_ms > expect->from_ms ? s->from_ms : expect->from_ms;
+
             watch->met = satisfied;
             watch->was = run->snapshot;
-            watch->at_ms = !satisfied                     ? expect->by_ms
-                           : s->from_ms > expect->from_ms ? s->from_ms
-                                                          : expect->from_ms;
+            watch->at_ms = satisfied ? first_ms : expect->by_ms;
         }
         return;
     }

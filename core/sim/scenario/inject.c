@@ -201,13 +201,11 @@ static enum baton_err start_daemon(
 static void format_operator_command(
     const struct run *run, const struct scenario_action *action, char *text, size_t size)
 {
-    bool on = action->command != GROUP_CMD_FAILOVER;
+    const char *separator = action->command == GROUP_CMD_FAILOVER ? " to " : " ";
 
     snprintf(
         text, size, "operator: %s%s%s%s%s%s%s", group_command_name(action->command),
-        action->node == GROUP_NOBODY ? ""
-        : on                         ? " "
-                                     : " to ",
+        action->node == GROUP_NOBODY ? "" : separator,
         action->node == GROUP_NOBODY ? "" : run_node_name(run, action->node),
         action->force ? ", forced" : "", action->reason[0] != '\0' ? " (" : "", action->reason,
         action->reason[0] != '\0' ? ")" : "");

@@ -251,6 +251,14 @@ static void trace_query_result(
     }
 }
 
+static const char *describe_mismatch(bool reported_ok, bool was_done)
+{
+    if (reported_ok) {
+        return ", but nothing was done";
+    }
+    return was_done ? ", but it was done" : "";
+}
+
 static void trace_command_outcome(
     struct run *run, const struct run_request *slot, const struct sim_trace *trace)
 {
@@ -266,9 +274,7 @@ static void trace_command_outcome(
     }
     trace_update_entry(
         run, slot->entry, outcome, "%s: %s%s", slot->text, trace->answer->detail,
-        ok    ? ", but nothing was done"
-        : did ? ", but it was done"
-              : "");
+        describe_mismatch(ok, did));
 }
 
 void request_trace_on_result(struct run *run, const struct sim_trace *trace)

@@ -95,6 +95,14 @@ bool replica_blocks_promotion(struct sim *sim, struct sim_resource *resource)
     return (resource->copy & (OUTDATED | CONSISTENT | PROMOTING)) != 0;
 }
 
+static const char *get_disk_state(const struct sim_resource *resource)
+{
+    if ((resource->copy & OUTDATED) != 0) {
+        return "Outdated";
+    }
+    return (resource->copy & CONSISTENT) != 0 ? "Consistent" : "UpToDate";
+}
+
 /* Formats the state of a DRBD copy as scripts/drbd/copy.sh prints it. */
 static void format_state(
     struct sim *sim, struct event *event, const struct sim_resource *resource,
@@ -112,10 +120,7 @@ static void format_state(
     snprintf(
         event->payload->out, OUTPUT_MAX,
         "role=%s disk=%s peer=%s suspended=%s waiter=%d handler=yes",
-        resource->up ? "Primary" : "Secondary",
-        (resource->copy & OUTDATED) != 0     ? "Outdated"
-        : (resource->copy & CONSISTENT) != 0 ? "Consistent"
-                                             : "UpToDate",
+        resource->up ? "Primary" : "Secondary", get_disk_state(resource),
         are_replicas_connected(sim) ? "UpToDate" : "none", is_suspended ? "fencing" : "no",
         waits ? HANDLER_PID : 0);
 }

@@ -246,7 +246,9 @@ static void start_http_request(
         len = strlen(host);
     }
     if (query != NULL || effect != NULL || request->u.http.match != NULL) {
-        queue_alloc_payload(event, query != NULL ? query : effect != NULL ? effect : "");
+        const char *name = query != NULL ? query : effect;
+
+        queue_alloc_payload(event, name != NULL ? name : "");
         event->is_query = query != NULL;
         event->effect = query == NULL && effect != NULL;
         memory_replace_string(&event->payload->text, request->u.http.match);

@@ -154,10 +154,13 @@ static const char *get_http_body(const struct event *event)
     if (event->end == END_STATUS && event->payload != NULL && event->payload->text != NULL) {
         return event->payload->text;
     }
-    return !event->is_query           ? ""
-           : event->end == END_STATUS ? "yes"
-           : event->end == END_NO     ? "no"
-                                      : "";
+    if (!event->is_query) {
+        return "";
+    }
+    if (event->end == END_STATUS) {
+        return "yes";
+    }
+    return event->end == END_NO ? "no" : "";
 }
 
 /* Frees the event, and passes its result to the request's callback, if there is one. */

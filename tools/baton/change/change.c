@@ -79,14 +79,15 @@ static bool select_groups(struct change *change, const char *name)
             change->group[change->n_groups++] = group;
         }
     }
-    return change->n_groups > 0 ||
-           new_fail(
-               wizard, BATON_NOT_FOUND, "%s has no group%s%s%s%s; see: baton status", wizard->file,
-               name != NULL ? " " : "", name != NULL ? name : "",
-               change->old == NULL ? ""
-               : name != NULL      ? " with a server "
-                                   : " or server ",
-               change->old != NULL ? change->old : "");
+    if (change->n_groups > 0) {
+        return true;
+    }
+    const char *conjunction = name != NULL ? " with a server " : " or server ";
+
+    return new_fail(
+        wizard, BATON_NOT_FOUND, "%s has no group%s%s%s%s; see: baton status", wizard->file,
+        name != NULL ? " " : "", name != NULL ? name : "", change->old != NULL ? conjunction : "",
+        change->old != NULL ? change->old : "");
 }
 
 bool change_is_serving(const struct change *change, int group)
@@ -302,9 +303,10 @@ static const char *undo_changes(struct change *change)
         fprintf(change->wizard.out, "Could not undo a change: %s\n", change->wizard.error.text);
     }
     change->wizard.error = cause;
-    return !ok                 ? "Some changes remain; see above."
-           : change->has_moved ? "All changes but the move were undone."
-                               : "All changes were undone.";
+    if (!ok) {
+        return "Some changes remain; see above.";
+    }
+    return change->has_moved ? "All changes but the move were undone." : "All changes were undone.";
 }
 
 static bool is_settled(const struct change *change, int group)
@@ -401,15 +403,18 @@ static int run_change(struct change *change, const char *group, bool adds, const
     return BATON_DONE;
 }
 
+static char *format_reason(const char *old, bool adds, const char *host)
+{
+    if (old == NULL) {
+        return text_format_alloc("baton add %s", host);
+    }
+    return text_format_alloc("baton %s %s", adds ? "replace" : "remove", old);
+}
+
 static int run_command(
     const struct args *args, const char *group, const char *old, bool adds, const char *host)
 {
-    char *reason = text_format_alloc(
-        "baton %s %s",
-        old == NULL ? "add"
-        : adds      ? "replace"
-                    : "remove",
-        old != NULL ? old : host);
+    char *reason = format_reason(old, adds, host);
     struct change change = {
         .daemon = {.reason = reason},
         .old = old,

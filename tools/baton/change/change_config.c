@@ -220,10 +220,15 @@ static bool write_file(struct change *change, const char *path, const char *text
 {
     char *aside = text_format_alloc("%s.removed", path);
     bool exists = access(path, F_OK) == 0;
-    bool ok = text == NULL ? owner_rename(path, aside) == 0
-              : !exists    ? owner_rename(aside, path) == 0
-                           : save_file(path, text, strlen(text));
+    bool ok;
 
+    if (text == NULL) {
+        ok = owner_rename(path, aside) == 0;
+    } else if (!exists) {
+        ok = owner_rename(aside, path) == 0;
+    } else {
+        ok = save_file(path, text, strlen(text));
+    }
     free(aside);
     return ok ||
            new_fail(&change->wizard, BATON_IO, "%s can't be written: %s", path, strerror(errno));

@@ -61,6 +61,21 @@ static bool has_own_key(const struct config_node *node)
            is_equal(strrchr(node->ssh.identity, '.'), ".ssh-key");
 }
 
+static const char *describe_key_removal(
+    const struct change *change, int group, const struct config_node *node)
+{
+    if (node->transport != CONFIG_SSH) {
+        return "";
+    }
+    if (is_needed(change, group, node->address, node->ssh.identity)) {
+        return "; another group needs the ssh key";
+    }
+    if (has_own_key(node)) {
+        return ", and Baton's ssh key";
+    }
+    return "; the ssh key stays, because baton new did not make it";
+}
+
 void change_print_leaving(const struct change *change)
 {
     int last = change->n_groups - 1;
@@ -71,11 +86,7 @@ void change_print_leaving(const struct change *change)
         if (is_leaving(change, node)) {
             fprintf(
                 change->wizard.out, "  - take Baton's files off %s%s\n", node->name,
-                node->transport != CONFIG_SSH ? ""
-                : is_needed(change, last, node->address, node->ssh.identity)
-                    ? "; another group needs the ssh key"
-                : has_own_key(node) ? ", and Baton's ssh key"
-                                    : "; the ssh key stays, because baton new did not make it");
+                describe_key_removal(change, last, node));
             fprintf(
                 change->wizard.out, "  - %s the service at boot on %s\n",
                 change->removes_group && node - group->node == change_find_owner(change, last)

@@ -304,6 +304,14 @@ static bool parse_option(
     return true;
 }
 
+static const char *explain_getopt_error(int found)
+{
+    if (found == ':') {
+        return "the option needs a value";
+    }
+    return optopt >= FIRST_ROW ? "the option takes no value" : "there is no such option";
+}
+
 bool options_parse(
     const char *command, int argc, char **argv, struct args *args, char *why, size_t why_size)
 {
@@ -323,11 +331,7 @@ bool options_parse(
     opterr = 0;
     while (!args->help && (found = getopt_long(argc, argv, ":h", names, NULL)) != -1) {
         if (found == '?' || found == ':') {
-            snprintf(
-                why, why_size, "%.80s: %s", argv[optind - 1],
-                found == ':'          ? "the option needs a value"
-                : optopt >= FIRST_ROW ? "the option takes no value"
-                                      : "there is no such option");
+            snprintf(why, why_size, "%.80s: %s", argv[optind - 1], explain_getopt_error(found));
             return false;
         }
         if (!parse_option(

@@ -52,7 +52,10 @@ static size_t find_line_break(const char *line, size_t len, int columns)
             blank = at;
         }
         if (used + width > columns) {
-            return blank > 0 ? blank : at > 0 ? at : bytes;
+            if (blank > 0) {
+                return blank;
+            }
+            return at > 0 ? at : bytes;
         }
         used += width;
         at += bytes;

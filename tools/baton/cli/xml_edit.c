@@ -14,13 +14,22 @@ static bool is_comment(const char *at)
     return strncmp(at, "<!--", 4) == 0;
 }
 
+/* Returns the text that ends a comment, a processing instruction or CDATA; NULL for a tag. */
+static const char *get_closing(const char *at)
+{
+    if (is_comment(at)) {
+        return "-->";
+    }
+    if (at[1] == '?') {
+        return "?>";
+    }
+    return strncmp(at, "<![", 3) == 0 ? "]]>" : NULL;
+}
+
 /* Returns the end of the tag, comment or other markup that begins at `at`. */
 static const char *skip_markup(const char *at)
 {
-    const char *closing = is_comment(at)               ? "-->"
-                          : at[1] == '?'               ? "?>"
-                          : strncmp(at, "<![", 3) == 0 ? "]]>"
-                                                       : NULL;
+    const char *closing = get_closing(at);
     char quote = '\0';
 
     if (closing != NULL && strstr(at, closing) != NULL) {
@@ -109,12 +118,14 @@ void xml_edit_set(char **text, struct xml_span element, const char *name, const 
     xmlChar *escaped = xmlEncodeSpecialChars(NULL, (const xmlChar *)(value != NULL ? value : ""));
     bool is_new = span.begin == span.end;
 
-    span.begin += is_new || value == NULL ? 0 : strspn(*text + span.begin, BLANKS);
-    replace_span(
-        text, span,
-        value == NULL
-            ? strdup("")
-            : text_format_alloc("%s%s=\"%s\"", is_new ? " " : "", name, (const char *)escaped));
+    if (value == NULL) {
+        replace_span(text, span, strdup(""));
+    } else if (is_new) {
+        replace_span(text, span, text_format_alloc(" %s=\"%s\"", name, (const char *)escaped));
+    } else {
+        span.begin += strspn(*text + span.begin, BLANKS);
+        replace_span(text, span, text_format_alloc("%s=\"%s\"", name, (const char *)escaped));
+    }
     xmlFree(escaped);
 }
 

@@ -518,11 +518,13 @@ static int create_group(struct wizard *wizard)
         return new_report_failure(wizard, "The steps so far are kept, and are not repeated.");
     }
     if (!apply_plan(wizard)) {
-        return new_report_failure(
-            wizard, !undo_changes(wizard) ? "Some changes remain; see above."
-                    : wizard->server[wizard->n_servers - 1].joins_nlb
-                        ? "All changes but NLB were undone."
-                        : "All changes were undone.");
+        if (!undo_changes(wizard)) {
+            return new_report_failure(wizard, "Some changes remain; see above.");
+        }
+        if (wizard->server[wizard->n_servers - 1].joins_nlb) {
+            return new_report_failure(wizard, "All changes but NLB were undone.");
+        }
+        return new_report_failure(wizard, "All changes were undone.");
     }
     if (wizard->needs_setup) {
         register_unguarded_group(wizard);

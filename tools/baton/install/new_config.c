@@ -218,6 +218,14 @@ bool new_has_webhook(const struct wizard *wizard)
     return strncmp(wizard->notify, "https://", 8) == 0;
 }
 
+static const char *choose_format_attribute(const char *url)
+{
+    if (strstr(url, "//hooks.slack.com/") != NULL) {
+        return " format=\"slack\"";
+    }
+    return strstr(url, "/workflows/") != NULL ? " format=\"teams\"" : "";
+}
+
 /* A webhook's URL is a password, and the configuration is not secret. */
 static void print_receiver(const struct wizard *wizard, FILE *out)
 {
@@ -226,9 +234,7 @@ static void print_receiver(const struct wizard *wizard, FILE *out)
             out,
             "  <secret name=\"webhook\" file=\"" WEBHOOK_FILE
             "\"/>\n  <notify webhook=\"webhook\"%s/>\n",
-            strstr(wizard->notify, "//hooks.slack.com/") != NULL ? " format=\"slack\""
-            : strstr(wizard->notify, "/workflows/") != NULL      ? " format=\"teams\""
-                                                                 : "");
+            choose_format_attribute(wizard->notify));
     } else if (wizard->notify[0] != '\0') {
         new_print_escaped(out, "  <notify mail=\"", wizard->notify, "\"");
         if (strcmp(wizard->mail_server, "localhost") != 0) {
@@ -493,6 +499,14 @@ static bool write_ssh_files(struct wizard *wizard)
     return ok;
 }
 
+static bool write_transport_files(struct wizard *wizard)
+{
+    if (wizard->on_windows) {
+        return write_winrm_files(wizard);
+    }
+    return new_needs_key(wizard) ? write_ssh_files(wizard) : new_write_draft(wizard);
+}
+
 bool new_write_files(struct wizard *wizard)
 {
     umask(022); /* batond must read these files, and refuses them if others can write them. */
@@ -505,10 +519,10 @@ bool new_write_files(struct wizard *wizard)
         }
         wizard->webhook_file = path;
     }
-    return (wizard->on_windows      ? write_winrm_files(wizard)
-            : new_needs_key(wizard) ? write_ssh_files(wizard)
-                                    : new_write_draft(wizard)) &&
-           (wizard->webhook_file == NULL || chown_to_batond(wizard, wizard->webhook_file));
+    if (!write_transport_files(wizard)) {
+        return false;
+    }
+    return wizard->webhook_file == NULL || chown_to_batond(wizard, wizard->webhook_file);
 }
 
 /* Renames the draft to the configuration file. If that is a symlink, replaces its target. */

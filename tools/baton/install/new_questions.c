@@ -31,11 +31,19 @@ static bool set_shape(struct wizard *wizard, const char *answer)
            new_fail(wizard, BATON_INVALID, "--share needs --shape share");
 }
 
+static const char *get_implied_shape(const struct args *args)
+{
+    if (args->device != NULL) {
+        return "disk";
+    }
+    return args->share != NULL ? "share" : NULL;
+}
+
 /* Asks if the service has its data on a share or a disk, or is a proxy, unless an option says. */
 static bool prompt_shape(struct wizard *wizard)
 {
     const struct args *args = wizard->args;
-    const char *implied = args->device != NULL ? "disk" : args->share != NULL ? "share" : NULL;
+    const char *implied = get_implied_shape(args);
     struct question shape = {
         "Which shape of service?", "--shape",           args->shape != NULL ? args->shape : implied,
         .suggestion = "share",     .fallback = "share", .set = set_shape};

@@ -51,11 +51,8 @@ static void save_last_error(char *text, struct new_output *output)
         text[--len] = '\0';
     }
     last = strrchr(text, '\n');
-    text_copy(
-        output->last_error, sizeof output->last_error,
-        last != NULL ? last + 1
-        : len > 0    ? text
-                     : "no error message");
+    last = last != NULL ? last + 1 : text;
+    text_copy(output->last_error, sizeof output->last_error, len > 0 ? last : "no error message");
     text_replace_controls(output->last_error, "");
 }
 
@@ -98,9 +95,13 @@ bool new_run_program(const char *const *argv, const char *input, struct new_outp
 
 int new_ssh_get_port(const struct wizard *wizard)
 {
-    return wizard->args->ssh_port != 0                             ? (int)wizard->args->ssh_port
-           : wizard->model != NULL && wizard->model->ssh.port != 0 ? wizard->model->ssh.port
-                                                                   : 22;
+    if (wizard->args->ssh_port != 0) {
+        return (int)wizard->args->ssh_port;
+    }
+    if (wizard->model != NULL && wizard->model->ssh.port != 0) {
+        return wizard->model->ssh.port;
+    }
+    return 22;
 }
 
 char *new_read_password(struct wizard *wizard, const char *flag, const char *path)
@@ -244,11 +245,19 @@ static bool run_as_user(
     return ok;
 }
 
+static int count_sudo_tries(const struct wizard *wizard)
+{
+    if (wizard->password != NULL) {
+        return 1;
+    }
+    return new_can_prompt(wizard) ? SUDO_TRIES : 0;
+}
+
 static bool check_sudo_access(struct wizard *wizard, struct new_server *server)
 {
     struct new_output output;
     char question[3 * NEW_WORD_SIZE];
-    int tries = wizard->password != NULL ? 1 : new_can_prompt(wizard) ? SUDO_TRIES : 0;
+    int tries = count_sudo_tries(wizard);
 
     if (run_as_user(wizard, server, "sudo -n true", NULL, &output)) {
         return true;
@@ -256,15 +265,13 @@ static bool check_sudo_access(struct wizard *wizard, struct new_server *server)
     if (!run_as_user(wizard, server, "sh -c 'command -v sudo'", NULL, &output)) {
         bool is_debian = run_as_user(wizard, server, "test -e /usr/bin/apt", NULL, &output);
         bool is_suse = run_as_user(wizard, server, "test -e /usr/bin/zypper", NULL, &output);
+        const char *rpm_installer = is_suse ? "zypper" : "dnf";
 
         return new_fail(
             wizard, BATON_REFUSED,
             "%s has no sudo, so %s can't become root. As root there: %s install sudo && usermod "
             "-aG %s %s",
-            server->host, wizard->user,
-            is_debian ? "apt"
-            : is_suse ? "zypper"
-                      : "dnf",
+            server->host, wizard->user, is_debian ? "apt" : rpm_installer,
             is_debian ? "sudo" : "wheel", wizard->user);
     }
     snprintf(
@@ -325,10 +332,9 @@ bool new_ssh_run(
     struct wizard *wizard, struct new_server *server, const char *what, const char *function,
     const char *first, const char *second, struct new_output *output)
 {
-    const char *command =
-        strcmp(server->login != NULL ? server->login->ssh.user : wizard->user, "root") == 0 ? "sh"
-        : server->password != NULL ? "sudo -k -S -p '' sh"
-                                   : "sudo -n sh";
+    const char *user = server->login != NULL ? server->login->ssh.user : wizard->user;
+    const char *sudo_shell = server->password != NULL ? "sudo -k -S -p '' sh" : "sudo -n sh";
+    const char *command = strcmp(user, "root") == 0 ? "sh" : sudo_shell;
     char *functions = node_script_library();
     char *call = ssh_quote_argv((const char *[]){function, first, second, NULL});
     char *input = text_format_alloc(

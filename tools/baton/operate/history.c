@@ -181,9 +181,10 @@ static int64_t print_rows(const struct args *args, const json_t *rows, int64_t l
 /* Returns --limit, or by default the maximum if a time range is given, else LIMIT_DEFAULT. */
 static int get_limit(const struct args *args)
 {
-    return args->limit != 0                             ? (int)args->limit
-           : args->since != NULL || args->until != NULL ? LIMIT_MAX
-                                                        : LIMIT_DEFAULT;
+    if (args->limit != 0) {
+        return (int)args->limit;
+    }
+    return args->since != NULL || args->until != NULL ? LIMIT_MAX : LIMIT_DEFAULT;
 }
 
 /* Reports that no history row matched. A node or probe in the filter may have been renamed. */

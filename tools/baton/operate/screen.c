@@ -128,6 +128,14 @@ enum screen_key screen_wait(int fd, int wait_ms)
     return must_quit ? SCREEN_LEAVE : SCREEN_NONE;
 }
 
+static const char *choose_scroll_hint(int lines, int top, int rows)
+{
+    if (lines > top + rows - 1) {
+        return "  ↓ more";
+    }
+    return top > 0 ? "  ↑ more" : "";
+}
+
 /* Writes the whole frame at once, so that a partial frame is never visible. */
 int screen_draw(const char *text, int top, const char *foot)
 {
@@ -156,10 +164,7 @@ int screen_draw(const char *text, int top, const char *foot)
     }
     fprintf(
         out, "%s%.*s%s%s\033[K", ansi_dim(), columns - 1, foot,
-        lines > top + rows - 1 ? "  ↓ more"
-        : top > 0              ? "  ↑ more"
-                               : "",
-        ansi_reset());
+        choose_scroll_hint(lines, top, rows), ansi_reset());
     fclose(out);
     write_stdout(frame, size);
     free(frame);

@@ -51,8 +51,10 @@ static const char *summarize_probes(const json_t *node, char *text, size_t size)
     }
     if (used == 0 && strcmp(json_text_at(node, "status"), "unknown") == 0) {
         snprintf(text, size, "status unknown");
+    } else if (used == 0 && ok > 0) {
+        snprintf(text, size, "%d ok", ok);
     } else if (used == 0) {
-        snprintf(text, size, ok > 0 ? "%d ok" : resting > 0 ? "resting" : "none", ok);
+        snprintf(text, size, "%s", resting > 0 ? "resting" : "none");
     }
     return text;
 }
@@ -176,9 +178,9 @@ static void set_resource_cell(
     snprintf(
         text, sizeof text, "%s%s%s%s", old ? "was " : "", state, timed ? " for " : "",
         timed ? json_duration_text(resource, "for_ms").text : "");
-    status_set_cell(
-        line, column, text,
-        timed ? ansi_status_colour(strcmp(state, "failed") == 0 ? "fail" : "paused") : "");
+    const char *severity = strcmp(state, "failed") == 0 ? "fail" : "paused";
+
+    status_set_cell(line, column, text, timed ? ansi_status_colour(severity) : "");
 }
 
 static void print_conditions(FILE *out, const char *node, const json_t *resources)

@@ -111,10 +111,11 @@ static void print_api_tokens(const json_t *tokens)
 
         for (j = 0; j < 4; j++) {
             const char *text = json_text_at(token, keys[j]);
+            bool is_date = j >= 2;
             char day[11];
 
-            snprintf(day, sizeof day, "%s", text);
-            scols_line_set_data(line, j, j < 2 ? text : text[0] != '\0' ? day : "never");
+            snprintf(day, sizeof day, "%s", text[0] != '\0' ? text : "never");
+            scols_line_set_data(line, j, is_date ? day : text);
         }
     }
     scols_print_table(table);

@@ -328,6 +328,14 @@ static bool handle_key(struct watch *watch, enum screen_key key)
     return true;
 }
 
+static int get_awaited_fd(const struct watch *watch)
+{
+    if (watch->client == NULL) {
+        return -1;
+    }
+    return client_fd(watch->pending ? watch->client : watch->events);
+}
+
 static void run_screen(struct watch *watch)
 {
     enum screen_key key = SCREEN_NONE;
@@ -339,10 +347,7 @@ static void run_screen(struct watch *watch)
             draw_screen(watch);
         }
         do {
-            key = screen_wait(
-                watch->client != NULL ? client_fd(watch->pending ? watch->client : watch->events)
-                                      : -1,
-                watch->changed ? REDRAW_MS / 10 : REDRAW_MS);
+            key = screen_wait(get_awaited_fd(watch), watch->changed ? REDRAW_MS / 10 : REDRAW_MS);
         } while (key == SCREEN_NONE && read_updates(watch) && watch->pending);
     }
     screen_leave();

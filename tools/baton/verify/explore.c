@@ -43,6 +43,17 @@ static void print_progress(void *arg, const struct explore_progress *progress)
     fflush(stderr);
 }
 
+static const char *describe_replay(const struct explore_failure *failure)
+{
+    if (failure->replays) {
+        return "reproduces the failure";
+    }
+    if (failure->untried) {
+        return "should reproduce the failure, but there was no time to verify that";
+    }
+    return "should reproduce the failure, but did not in a test run";
+}
+
 /* Prints the policy failure that the fault search found. If the scenario file could not be written,
  * `out` is NULL and the scenario is printed too, because finding it may have taken days. */
 static void print_failure(
@@ -61,10 +72,7 @@ static void print_failure(
         return;
     }
     printf(
-        "%s %s (%s): baton simulate %s %s%s%s\n", out,
-        failure->replays   ? "reproduces the failure"
-        : failure->untried ? "should reproduce the failure, but there was no time to verify that"
-                           : "should reproduce the failure, but did not in a test run",
+        "%s %s (%s): baton simulate %s %s%s%s\n", out, describe_replay(failure),
         explore_failure_name(failure->kind), args->arg[0], out,
         args->group != NULL ? " --group " : "", args->group != NULL ? args->group : "");
 }

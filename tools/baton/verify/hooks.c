@@ -156,6 +156,14 @@ static void print_table(const json_t *result)
     scols_unref_table(table);
 }
 
+static const char *get_state_colour(const char *state)
+{
+    if (strcmp(state, "on") == 0) {
+        return ansi_status_colour("ok");
+    }
+    return ansi_status_colour(strcmp(state, "off") == 0 ? "unknown" : "fail");
+}
+
 static void print_event(FILE *out, const json_t *event)
 {
     const char *refused = json_text_at(event, "refused");
@@ -171,12 +179,8 @@ static void print_event(FILE *out, const json_t *event)
 
         if (is_shown(hook)) {
             fprintf(
-                out, "%14s%s%s%s%s%s\n", "",
-                ansi_status_colour(
-                    strcmp(state, "on") == 0    ? "ok"
-                    : strcmp(state, "off") == 0 ? "unknown"
-                                                : "fail"),
-                json_text_at(hook, "name"), ansi_reset(), why[0] != '\0' ? ": " : "", why);
+                out, "%14s%s%s%s%s%s\n", "", get_state_colour(state), json_text_at(hook, "name"),
+                ansi_reset(), why[0] != '\0' ? ": " : "", why);
         }
     }
     if (refused[0] != '\0') {
@@ -233,12 +237,11 @@ int command_hooks(const struct args *args)
     }
     add_custom_events(config->hooks_directory, events, &ok);
     hooks_find_user(NULL, true, &user, NULL);
+    const char *default_user = user.name[0] != '\0' ? user.name : "the user of batond";
+
     result = json_pack(
         "{s:b,s:s,s:s,s:o}", "ok", ok, "directory", config->hooks_directory, "user",
-        config->hooks_user != NULL ? config->hooks_user
-        : user.name[0] != '\0'     ? user.name
-                                   : "the user of batond",
-        "events", events);
+        config->hooks_user != NULL ? config->hooks_user : default_user, "events", events);
     if (args->json) {
         print_json(result);
     } else {

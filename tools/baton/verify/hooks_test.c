@@ -103,9 +103,9 @@ static int make_variables(const struct test *test, struct world_pair *fact)
         fact[n++] = (struct world_pair){"INTERFACE", site->interface};
         fact[n++] = (struct world_pair){"SHARE", site->share};
     } else {
-        fact[n++] = (struct world_pair){"OLD_NODE", is_move   ? sample->other
-                                                    : is_down ? sample->node
-                                                              : ""};
+        const char *down_node = is_down ? sample->node : "";
+
+        fact[n++] = (struct world_pair){"OLD_NODE", is_move ? sample->other : down_node};
         fact[n++] = (struct world_pair){"NEW_NODE", is_move ? sample->node : ""};
         fact[n++] = (struct world_pair){"BLOCKED", sample->blocked};
         fact[n++] = (struct world_pair){"FROM", moved ? "Standby" : ""};
@@ -242,10 +242,11 @@ static void set_hook_user(struct test *test, uid_t daemon)
     struct hooks_user user;
 
     if (config->hooks_user == NULL) {
+        uid_t fallback = geteuid() == 0 ? daemon : geteuid();
+
         hooks_find_user(NULL, false, &user, NULL);
         config->hooks_user = config_adopt_text(
-            config, user.name[0] != '\0' ? strdup(user.name)
-                                         : context_user_name(geteuid() == 0 ? daemon : geteuid()));
+            config, user.name[0] != '\0' ? strdup(user.name) : context_user_name(fallback));
         live_set_config(test->context.front.behind, config);
     }
 }

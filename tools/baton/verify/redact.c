@@ -194,7 +194,11 @@ static void redact_hyphenated_word(struct redact *redact, FILE *out, const char 
                part = address > 0 ? address : strcspn(word, "-_");
         const char *known;
 
-        part = part == 0 ? 1 : part < (size_t)(end - word) ? part : (size_t)(end - word);
+        if (part == 0) {
+            part = 1;
+        } else if (part > (size_t)(end - word)) {
+            part = (size_t)(end - word);
+        }
         known = ensure_placeholder(redact, word, part, address > 0 ? "address" : NULL);
         fprintf(
             out, "%.*s", (int)(known != NULL ? strlen(known) : part), known != NULL ? known : word);

@@ -292,11 +292,15 @@ void simulate_print_failure(const char *label, const json_t *row)
     const json_t *serves = json_object_get(row, "serves");
     int64_t outage_ms = json_int_at(row, "outage_ms");
     char time[48];
-    const char *outage = serves == NULL         ? "-"
-                         : json_is_null(serves) ? "still DOWN"
-                         : outage_ms == 0       ? "none"
-                                          : report_format_duration(outage_ms, time, sizeof time);
+    const char *outage = "none";
 
+    if (serves == NULL) {
+        outage = "-";
+    } else if (json_is_null(serves)) {
+        outage = "still DOWN";
+    } else if (outage_ms != 0) {
+        outage = report_format_duration(outage_ms, time, sizeof time);
+    }
     printf(
         "    %-16s %-12s %s%s\n", label, outage,
         json_bool_at(row, "needs_person") ? "needs a person: " : "", json_text_at(row, "brief"));

@@ -65,7 +65,10 @@ static uint64_t recording_start(
         .node = node->name, .confidential = request->u.exec.confidential, .done = done, .arg = arg};
     words = open_memstream(&exchange->question, &len);
     for (const char *const *word = request->u.exec.argv; *word != NULL; word++) {
-        fprintf(words, "%s%s", *word, word[1] == NULL ? "" : word[2] == NULL ? "\n" : " ");
+        fputs(*word, words);
+        if (word[1] != NULL) {
+            fputs(word[2] == NULL ? "\n" : " ", words);
+        }
     }
     fclose(words);
     LL_APPEND(support->exchanges, exchange);

@@ -11,8 +11,17 @@ const struct charset charset_utf8 = {.kind = CHARSET_UTF8, .name = "UTF-8"};
 static int decode_utf8(const uint8_t *at, size_t left, uint32_t *c)
 {
     static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
-    int len = at[0] < 0x80 ? 1 : at[0] < 0xC2 ? 0 : at[0] < 0xE0 ? 2 : at[0] < 0xF0 ? 3 : 4, i;
+    int len = 4, i;
 
+    if (at[0] < 0x80) {
+        len = 1;
+    } else if (at[0] < 0xC2) {
+        len = 0;
+    } else if (at[0] < 0xE0) {
+        len = 2;
+    } else if (at[0] < 0xF0) {
+        len = 3;
+    }
     if (len == 0 || at[0] > 0xF4) {
         return CHARSET_INVALID;
     }
@@ -72,9 +81,20 @@ int charset_decode(const struct charset *charset, const uint8_t *at, size_t left
     return CHARSET_INVALID;
 }
 
+static int count_utf8_bytes(uint32_t c)
+{
+    if (c < 0x80) {
+        return 1;
+    }
+    if (c < 0x800) {
+        return 2;
+    }
+    return c < 0x10000 ? 3 : 4;
+}
+
 static int encode_utf8(uint32_t c, uint8_t out[4])
 {
-    int len = c < 0x80 ? 1 : c < 0x800 ? 2 : c < 0x10000 ? 3 : 4, i;
+    int len = count_utf8_bytes(c), i;
 
     for (i = len - 1; i > 0; i--) {
         out[i] = (uint8_t)(0x80 | (c & 0x3F));

@@ -186,7 +186,10 @@ static char *get_element_text(const struct scan *scan, const struct place *place
 
 static int parse_boolean(const char *text)
 {
-    return strcasecmp(text, "true") == 0 ? 1 : strcasecmp(text, "false") == 0 ? 0 : -1;
+    if (strcasecmp(text, "true") == 0) {
+        return 1;
+    }
+    return strcasecmp(text, "false") == 0 ? 0 : -1;
 }
 
 static enum baton_err extract_settings(
@@ -262,11 +265,11 @@ static bool append_encoded(struct scan *scan, struct byte_buffer *all, const cha
 
     while (*text != '\0') {
         uint32_t c = rewrite_decode_utf8(&text);
-        const char *word = !value ? NULL : c == '&' ? "&amp;" : c == '<' ? "&lt;" : NULL;
+        bool needs_escape = c == '&' || c == '<';
         int len;
 
-        if (word != NULL) {
-            append_encoded(scan, all, word, false);
+        if (value && needs_escape) {
+            append_encoded(scan, all, c == '&' ? "&amp;" : "&lt;", false);
             continue;
         }
         len = charset_encode(&scan->rewrite->charset, c, bytes);
@@ -412,11 +415,10 @@ enum baton_err failover_config_edit(
     const char *text, size_t len, const struct failover_settings *settings, char **out,
     size_t *out_len, struct baton_error *error)
 {
+    const char *enabled = settings->is_enabled > 0 ? "True" : "False";
     const char *const wanted[SETTINGS] = {
         settings->shared_system_files_path, settings->failover_ip_address,
-        settings->is_enabled < 0   ? NULL
-        : settings->is_enabled > 0 ? "True"
-                                   : "False"};
+        settings->is_enabled < 0 ? NULL : enabled};
     struct scan *scan = calloc(1, sizeof *scan);
     struct failover_settings now = {.is_enabled = -1};
     struct byte_buffer edited = {0};

@@ -75,8 +75,12 @@ static bool begin_value(struct rewrite *rewrite, uint32_t c)
         json->state = IN_STRING;
         return true;
     }
-    if (c == '-' || is_digit(c)) {
-        json->state = c == '-' ? NUMBER_SIGN : c == '0' ? NUMBER_ZERO : NUMBER_WHOLE;
+    if (c == '-') {
+        json->state = NUMBER_SIGN;
+        return true;
+    }
+    if (is_digit(c)) {
+        json->state = c == '0' ? NUMBER_ZERO : NUMBER_WHOLE;
         return true;
     }
     for (i = 0; i < sizeof literals / sizeof literals[0]; i++) {
@@ -130,19 +134,31 @@ static int next_number_state(int state, uint32_t c)
 
     switch (state) {
     case NUMBER_SIGN:
-        return c == '0' ? NUMBER_ZERO : is_digit(c) ? NUMBER_WHOLE : -1;
+        if (c == '0') {
+            return NUMBER_ZERO;
+        }
+        return is_digit(c) ? NUMBER_WHOLE : -1;
     case NUMBER_WHOLE:
     case NUMBER_ZERO:
         if (is_digit(c) && state == NUMBER_WHOLE) {
             return NUMBER_WHOLE;
         }
-        return c == '.' ? NUMBER_DOT : e ? NUMBER_E : -1;
+        if (c == '.') {
+            return NUMBER_DOT;
+        }
+        return e ? NUMBER_E : -1;
     case NUMBER_DOT:
         return is_digit(c) ? NUMBER_PART : -1;
     case NUMBER_PART:
-        return is_digit(c) ? NUMBER_PART : e ? NUMBER_E : -1;
+        if (is_digit(c)) {
+            return NUMBER_PART;
+        }
+        return e ? NUMBER_E : -1;
     case NUMBER_E:
-        return c == '+' || c == '-' ? NUMBER_E_SIGN : is_digit(c) ? NUMBER_E_PART : -1;
+        if (c == '+' || c == '-') {
+            return NUMBER_E_SIGN;
+        }
+        return is_digit(c) ? NUMBER_E_PART : -1;
     default:
         return is_digit(c) ? NUMBER_E_PART : -1;
     }

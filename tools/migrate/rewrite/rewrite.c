@@ -103,6 +103,22 @@ static bool write_encoded_ascii(struct rewrite *rewrite, const char *word)
     return ok;
 }
 
+static const char *get_xml_entity(uint32_t c)
+{
+    switch (c) {
+    case '&':
+        return "&amp;";
+    case '<':
+        return "&lt;";
+    case '>':
+        return "&gt;";
+    case '"':
+        return "&quot;";
+    default:
+        return "&apos;";
+    }
+}
+
 bool rewrite_write_escaped(struct rewrite *rewrite, const char *text, enum value_kind kind)
 {
     bool ok = true;
@@ -117,12 +133,7 @@ bool rewrite_write_escaped(struct rewrite *rewrite, const char *text, enum value
         if (kind == VALUE_JSON && (c == '\\' || c == '"')) {
             ok = write_encoded_char(rewrite, '\\') && write_encoded_char(rewrite, c);
         } else if (kind == VALUE_XML && strchr("&<>\"'", (int)(c < 0x80 ? c : 'x')) != NULL) {
-            ok = write_encoded_ascii(
-                rewrite, c == '&'   ? "&amp;"
-                         : c == '<' ? "&lt;"
-                         : c == '>' ? "&gt;"
-                         : c == '"' ? "&quot;"
-                                    : "&apos;");
+            ok = write_encoded_ascii(rewrite, get_xml_entity(c));
         } else {
             ok = write_encoded_char(rewrite, c);
         }
@@ -243,7 +254,11 @@ static bool parse_head(struct rewrite *rewrite, const uint8_t **bytes, size_t *l
     if (!head_detect_format(rewrite, ended, &more)) {
         return more;
     }
-    mark = is_utf16(rewrite) ? 2 : memcmp(rewrite->head, "\xEF\xBB\xBF", 3) == 0 ? 3 : 0;
+    if (is_utf16(rewrite)) {
+        mark = 2;
+    } else {
+        mark = memcmp(rewrite->head, "\xEF\xBB\xBF", 3) == 0 ? 3 : 0;
+    }
     memcpy(head, rewrite->head, rewrite->n_head);
     rewrite->count.bytes_in = (int64_t)mark;
     return rewrite_write_raw(rewrite, head, mark) &&
@@ -341,7 +356,12 @@ static void set_rule_path(struct rule *rule, const char *path)
     while (at < end) {
         uint32_t c = rewrite_decode_utf8(&at);
 
-        rule->from[rule->n++] = c == '\\' ? '/' : rule->exact ? c : fold_case(c);
+        if (c == '\\') {
+            c = '/';
+        } else if (!rule->exact) {
+            c = fold_case(c);
+        }
+        rule->from[rule->n++] = c;
     }
 }
 
@@ -389,7 +409,10 @@ static enum baton_err add_rule(
     memcpy(rule->to, from->to, trimmed_length(from->to));
     forward = strchr(from->to, '/') != NULL;
     back = strchr(from->to, '\\') != NULL;
-    rule->slash = forward == back ? 0 : forward ? '/' : '\\';
+    rule->slash = 0;
+    if (forward != back) {
+        rule->slash = forward ? '/' : '\\';
+    }
     rewrite->n_rules++;
     add_identity_rule(rewrite, rule, from->to);
     return BATON_OK;

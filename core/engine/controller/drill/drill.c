@@ -55,6 +55,14 @@ void drill_abort(struct controller *c, const char *why)
     end_drill(c, GROUP_DRILL_FAILED, text);
 }
 
+static const char *explain_unknown_outage(const struct controller *c)
+{
+    if (policy_client_endpoint(c->policy) == NULL) {
+        return "; the outage is unknown: no probe of the policy connects to the floating address";
+    }
+    return "; the outage is unknown: the controller can't reach the floating address";
+}
+
 static void finish_drill(struct controller *c)
 {
     const struct controller_drill *state = &c->drill.state;
@@ -75,11 +83,7 @@ static void finish_drill(struct controller *c)
     snprintf(
         text, sizeof text, "%smoved to %.40s and back: %sthe moves took %lld and %lld ms%s", proof,
         group_node_name(c->group, state->away), outage, (long long)state->took_ms[0],
-        (long long)state->took_ms[1],
-        measured ? ""
-        : policy_client_endpoint(c->policy) == NULL
-            ? "; the outage is unknown: no probe of the policy connects to the floating address"
-            : "; the outage is unknown: the controller can't reach the floating address");
+        (long long)state->took_ms[1], measured ? "" : explain_unknown_outage(c));
     end_drill(c, GROUP_DRILL_DONE, text);
 }
 
@@ -244,12 +248,16 @@ static void await_move_back(struct controller *c)
         fail_move_back(c, "another move is in progress");
         return;
     }
-    if (g->owner != d->state.away || g->wanted != GROUP_WANT_RUNNING ||
-        g->blocked != GROUP_BLOCKED_NONE) {
-        fail_move_back(
-            c, g->owner != d->state.away         ? "another move has changed the active node"
-               : g->wanted != GROUP_WANT_RUNNING ? "the group was paused or stopped"
-                                                 : g->blocked_why);
+    if (g->owner != d->state.away) {
+        fail_move_back(c, "another move has changed the active node");
+        return;
+    }
+    if (g->wanted != GROUP_WANT_RUNNING) {
+        fail_move_back(c, "the group was paused or stopped");
+        return;
+    }
+    if (g->blocked != GROUP_BLOCKED_NONE) {
+        fail_move_back(c, g->blocked_why);
         return;
     }
     if (proven == GROUP_NO) {

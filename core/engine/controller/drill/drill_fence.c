@@ -88,13 +88,15 @@ enum baton_err controller_preview_fence_drill(
         drill_check_preconditions(controller, &standby, error) != BATON_OK) {
         return BATON_REFUSED;
     }
-    effect = only_kills_services(controller, g->owner)
-                 ? "will have its services KILLED, and what they have not written is lost"
-             : uses_self_fence(g)
-                 ? "will be RESET without a shutdown. Everything on it ends, and "
-                   "data that is not on disk is lost"
-                 : "will be SWITCHED OFF or RESET without a shutdown. Everything on "
-                   "it ends, and data that is not on disk is lost";
+    if (only_kills_services(controller, g->owner)) {
+        effect = "will have its services KILLED, and what they have not written is lost";
+    } else if (uses_self_fence(g)) {
+        effect = "will be RESET without a shutdown. Everything on it ends, and "
+                 "data that is not on disk is lost";
+    } else {
+        effect = "will be SWITCHED OFF or RESET without a shutdown. Everything on "
+                 "it ends, and data that is not on disk is lost";
+    }
     snprintf(
         warning, CONTROLLER_WARNING_MAX,
         "the active node %s %s. %s is down until the fence (%s) has ended and %s has started.",

@@ -87,9 +87,11 @@ enum baton_err admission_check_intent(
     if (decision_begins_operation(row) && facts.server[DECISION_NEXT] == intent.target) {
         return BATON_OK;
     }
-    node = row->operation == DECISION_NOTIFY    ? facts.server[row->server]
-           : target->status.listener[0] != '\0' ? intent.target
-                                                : now.stuck;
+    if (row->operation == DECISION_NOTIFY) {
+        node = facts.server[row->server];
+    } else {
+        node = target->status.listener[0] != '\0' ? intent.target : now.stuck;
+    }
     if (node != GROUP_NOBODY && group_find_paused_neighbour(g, node) != NULL &&
         g->node[node].status.listener[0] == '\0') {
         return baton_fail(

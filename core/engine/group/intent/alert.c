@@ -108,9 +108,10 @@ static struct group_alert open_alert(struct group *g, const struct group_event *
     if (!*repeated) {
         alert.node = ev->u.alert.node;
         alert.began_ms = since_ms == INT64_MIN ? g->now_ms : since_ms;
-        alert.about = alert.node != GROUP_NOBODY                     ? alert.node
-                      : predates_last_move(g, alert.began_ms, false) ? GROUP_NOBODY
-                                                                     : g->owner;
+        alert.about = alert.node;
+        if (alert.node == GROUP_NOBODY && !predates_last_move(g, alert.began_ms, false)) {
+            alert.about = g->owner;
+        }
     }
     SET_TEXT(alert.name, ev->u.alert.name);
     SET_TEXT(alert.by, ev->u.alert.by);
@@ -186,9 +187,13 @@ static const char *choose_note_name(const struct group *g, const struct group_ev
 enum group_answer group_parse_alert_note(const char *name, bool *all)
 {
     *all = strcmp(name, "all-clear") == 0;
-    return strcmp(name, "alert") == 0                 ? GROUP_YES
-           : *all || strcmp(name, "alert-clear") == 0 ? GROUP_NO
-                                                      : GROUP_UNSURE;
+    if (strcmp(name, "alert") == 0) {
+        return GROUP_YES;
+    }
+    if (*all || strcmp(name, "alert-clear") == 0) {
+        return GROUP_NO;
+    }
+    return GROUP_UNSURE;
 }
 
 void alert_cancel_move(struct group *g)
@@ -330,17 +335,16 @@ static void format_summary(struct group *g, const struct group_event *ev)
 {
     const char *name = ev->u.alert.name, *text = ev->u.alert.text;
     bool service = ev->u.alert.node == GROUP_NOBODY;
+    const char *subject = service ? "the service" : g->node[ev->u.alert.node].name;
+    const char *state = ev->u.alert.down ? " is down" : " is up again";
 
+    if (service && !ev->u.alert.down) {
+        subject = "";
+        state = "all clear";
+    }
     FORMAT_TEXT(
-        g->alerts.summary, "%s%s, says %.80s%s%.*s%s%.80s",
-        service && !ev->u.alert.down ? ""
-        : service                    ? "the service"
-                                     : g->node[ev->u.alert.node].name,
-        ev->u.alert.down ? " is down"
-        : service        ? "all clear"
-                         : " is up again",
-        ev->u.alert.by, name[0] != '\0' ? ": " : "", TITLE(name), text[0] != '\0' ? ": " : "",
-        text);
+        g->alerts.summary, "%s%s, says %.80s%s%.*s%s%.80s", subject, state, ev->u.alert.by,
+        name[0] != '\0' ? ": " : "", TITLE(name), text[0] != '\0' ? ": " : "", text);
 }
 
 void alert_handle_event(struct group *g, struct group_effects *fx, const struct group_event *ev)

@@ -46,6 +46,14 @@ enum baton_err commands_propose_repair(
     return BATON_OK;
 }
 
+static const char *describe_unfit_target(const struct group_node *n)
+{
+    if (n->health.ok == GROUP_NO) {
+        return "not healthy";
+    }
+    return n->health.ok == GROUP_UNSURE ? "of unknown health" : "not in state Standby";
+}
+
 static enum baton_err begin_operator_move(
     struct group *g, struct group_effects *fx, int node, const struct group_event *ev,
     const char *why, struct baton_error *error)
@@ -71,10 +79,7 @@ static enum baton_err begin_operator_move(
     if ((n->health.ok != GROUP_YES || n->fsm.state != FSM_STANDBY) && !force) {
         return baton_fail(
             error, BATON_REFUSED, "%s is %s: %s. To move there anyway, add --force and --reason",
-            n->name,
-            n->health.ok == GROUP_NO       ? "not healthy"
-            : n->health.ok == GROUP_UNSURE ? "of unknown health"
-                                           : "not in state Standby",
+            n->name, describe_unfit_target(n),
             n->health.ok == GROUP_YES ? n->status.why : n->health.why);
     }
     if (owner != NULL && owner->status.running == GROUP_YES && owner->fsm.state == FSM_ACTIVE) {

@@ -151,12 +151,12 @@ static void format_cancel_reason(
         effects_format_text(
             why, GROUP_TEXT_MAX, "%s can't be reached: %s", g->node[target].name,
             node_unconfirmed_reason(g, target));
+    } else if (blocked_is_daemon_fault(g->blocked)) {
+        effects_format_text(why, GROUP_TEXT_MAX, "%s", g->blocked_why);
+    } else if (facts_has_unmet_requirement(g, target)) {
+        effects_format_text(why, GROUP_TEXT_MAX, "%s", g->node[target].health.why);
     } else {
-        effects_format_text(
-            why, GROUP_TEXT_MAX, "%s",
-            blocked_is_daemon_fault(g->blocked)      ? g->blocked_why
-            : facts_has_unmet_requirement(g, target) ? g->node[target].health.why
-                                                     : row->why);
+        effects_format_text(why, GROUP_TEXT_MAX, "%s", row->why);
     }
 }
 

@@ -89,12 +89,21 @@ static bool is_table_too_large(lua_State *running, size_t wanted)
            *ar.what != 'C';
 }
 
+static size_t get_reserve(const struct host_limits *limits)
+{
+    if (limits->account == HOST_LOADING) {
+        return 0;
+    }
+    if (limits->account < HOST_HEALTH) {
+        return limits->memory_max;
+    }
+    return limits->memory_max / RESERVE_DIVISOR;
+}
+
 /* The runtime has a share as large as the policy's, so that no leak can keep it from working. */
 static bool has_room(const struct host_limits *limits, size_t old, size_t wanted)
 {
-    size_t reserve = limits->account == HOST_LOADING ? 0
-                     : limits->account < HOST_HEALTH ? limits->memory_max
-                                                     : limits->memory_max / RESERVE_DIVISOR;
+    size_t reserve = get_reserve(limits);
 
     return (limits->memory - old + wanted <= limits->memory_max ||
             limits->held[limits->account] + wanted <= reserve) &&

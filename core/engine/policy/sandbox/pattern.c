@@ -154,12 +154,17 @@ static bool parse_set(struct parser *parser, uint32_t *index)
 
 static enum pattern_repeat parse_repeat(struct parser *parser)
 {
-    enum pattern_repeat repeat = is_byte_ahead(parser, 0, '?')   ? REPEAT_MAYBE
-                                 : is_byte_ahead(parser, 0, '*') ? REPEAT_ANY
-                                 : is_byte_ahead(parser, 0, '+') ? REPEAT_SOME
-                                 : is_byte_ahead(parser, 0, '-') ? REPEAT_FEW
-                                                                 : REPEAT_ONCE;
+    enum pattern_repeat repeat = REPEAT_ONCE;
 
+    if (is_byte_ahead(parser, 0, '?')) {
+        repeat = REPEAT_MAYBE;
+    } else if (is_byte_ahead(parser, 0, '*')) {
+        repeat = REPEAT_ANY;
+    } else if (is_byte_ahead(parser, 0, '+')) {
+        repeat = REPEAT_SOME;
+    } else if (is_byte_ahead(parser, 0, '-')) {
+        repeat = REPEAT_FEW;
+    }
     parser->at += repeat != REPEAT_ONCE;
     return repeat;
 }

@@ -249,11 +249,11 @@ static enum lease_next handle_write_reply(struct pool_op *op, const struct keys 
         op->end.value = keys->saved_revision;
         return lease_op_end(&op->end, WORLD_OK, "done");
     }
+    const char *holder = keys->controller != NULL ? keys->controller : "nobody";
+
     return lease_op_end(
         &op->end, WORLD_FAIL, "%s controls the group now",
-        ours                       ? "another batond process with this controller's name"
-        : keys->controller != NULL ? keys->controller
-                                   : "nobody");
+        ours ? "another batond process with this controller's name" : holder);
 }
 
 enum lease_next pool_op_begin(
@@ -297,9 +297,13 @@ enum lease_next pool_op_handle_reply(struct pool_op *op, const struct kv_answer 
     if (answer->no_lease) {
         return fail_lease_lost(op);
     }
-    return op->op == WORLD_POOL_RENEW     ? handle_lease_reply(op, &keys)
-           : op->op == WORLD_POOL_ACQUIRE ? handle_acquire_reply(op, &keys)
-                                          : handle_write_reply(op, &keys);
+    if (op->op == WORLD_POOL_RENEW) {
+        return handle_lease_reply(op, &keys);
+    }
+    if (op->op == WORLD_POOL_ACQUIRE) {
+        return handle_acquire_reply(op, &keys);
+    }
+    return handle_write_reply(op, &keys);
 }
 
 void pool_op_fini(struct pool_op *op)

@@ -79,7 +79,10 @@ static enum etcd_meaning classify_grpc_code(int status, int64_t code)
     case CODE_UNAVAILABLE:
         return ETCD_LATER;
     default:
-        return status == 401 ? ETCD_TOKEN : status >= 500 ? ETCD_LATER : ETCD_ODD;
+        if (status == 401) {
+            return ETCD_TOKEN;
+        }
+        return status >= 500 ? ETCD_LATER : ETCD_ODD;
     }
 }
 

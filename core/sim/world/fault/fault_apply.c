@@ -222,12 +222,20 @@ static void apply_link_fault(struct sim *sim, const struct sim_fault *fault)
     }
 }
 
+static enum sim_share get_share_state(const struct sim_fault *fault)
+{
+    if (fault->kind == SIM_LOSE_SHARE) {
+        return SIM_SHARE_GONE;
+    }
+    if (fault->kind == SIM_READ_ONLY_SHARE) {
+        return SIM_SHARE_READ_ONLY;
+    }
+    return fault->kind == SIM_FILL_SHARE ? SIM_SHARE_FULL : SIM_SHARE_OK;
+}
+
 static void apply_share_fault(struct sim *sim, const struct sim_fault *fault)
 {
-    enum sim_share share = fault->kind == SIM_LOSE_SHARE        ? SIM_SHARE_GONE
-                           : fault->kind == SIM_READ_ONLY_SHARE ? SIM_SHARE_READ_ONLY
-                           : fault->kind == SIM_FILL_SHARE      ? SIM_SHARE_FULL
-                                                                : SIM_SHARE_OK;
+    enum sim_share share = get_share_state(fault);
     int i;
 
     for (i = 0; i < sim->n_nodes; i++) {

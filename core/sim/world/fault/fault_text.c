@@ -48,7 +48,10 @@ static const char *get_service_name(const struct sim_fault *fault)
 {
     const char *what = fault->what;
 
-    return strncmp(what, "service:", 8) == 0 ? what + 8 : strcmp(what, "service") == 0 ? "" : what;
+    if (strncmp(what, "service:", 8) == 0) {
+        return what + 8;
+    }
+    return strcmp(what, "service") == 0 ? "" : what;
 }
 
 /* ---- Scenario syntax ---- */
