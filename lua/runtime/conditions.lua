@@ -41,8 +41,10 @@ function conditions.merge(source, inherited, owner)
             source.refuse(owner, ("this only_if inherits no '%s'; there are: %s")
                 :format(name, table.concat(tables.list_keys(merged), ", ")))
         end
-        if is_named then
-            merged[name] = guard or nil
+        if is_named and guard then
+            merged[name] = guard
+        elseif is_named then
+            merged[name] = nil
         elseif guard and not tables.contains(merged, guard) then
             table.insert(merged, guard)
         end
