@@ -1,7 +1,7 @@
 #!/bin/bash
 # Injects faults for an hour into two mail servers that are probed ten times as often as by default. batond must not
-# leak memory or file descriptors, or skip a probe. BATON_TEST_SECONDS sets another duration, and BATON_SEED the random
-# seed.
+# leak memory, file descriptors or ssh sessions, or skip a probe. BATON_TEST_SECONDS sets another duration, and
+# BATON_SEED the random seed.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"
@@ -52,9 +52,55 @@ ssh_files() { # SERVER
 }
 own_files() { echo $(($(open_files) - $(ssh_files server01) - $(ssh_files server02))); }
 
+# Prints "PID BYTES" for the shell of each session on a server. BYTES is how much the shell has read.
+list_sessions() { # SERVER
+    # shellcheck disable=SC2016  # for the server's shell
+    lab_on "$1" sh -c 'for pid in $(pgrep --parent "$(pgrep -d , -x sudo)" -f "^sh -s baton-node"); do
+        sed -n "s/^rchar:/$pid/p" "/proc/$pid/io"
+    done' 2>/dev/null | sort
+}
+
+# Kills those of the recorded sessions that have got a request since. True if none is left.
+kill_used_sessions() { # SERVER
+    local pid before after left=0
+    while read -r pid before after; do
+        left=$((left + 1))
+        if [ "$after" = "$before" ]; then
+            echo "batond neither uses nor closes the session with the PID $pid"
+        else
+            lab_on "$1" sh -c "kill -KILL $pid"
+        fi
+    done < <(list_sessions "$1" | join "$LAB_DIR/sessions" -)
+    [ $left = 0 ]
+}
+
+# The number of sessions can't tell an idle one from a leaked one. But batond uses every idle session before it opens
+# another. So if each session is killed once it is used, only the leaked ones remain.
+has_no_leaked_session() { # SERVER
+    list_sessions "$1" >"$LAB_DIR/sessions"
+    if [ ! -s "$LAB_DIR/sessions" ]; then
+        echo "the test finds no session on $1"
+        return 1
+    fi
+    wait_for 60 kill_used_sessions "$1"
+}
+
+# batond closes a connection that has had no session for a minute, except for the oldest.
+has_no_leaked_connection() { # SERVER
+    lab_on "$1" ps -eo pid,ppid,args | awk '/ sshd[a-z-]*: .*@/ { login[$1] } { children[$2]++ }
+        END {
+            for (pid in login) if (children[pid]) used++; else unused++
+            printf "%d connections with sessions, %d without\n", used, unused
+            exit used == 0 || unused > 1
+        }'
+}
+
 inject_fault() {
-    local victim=${LAB_SERVERS[RANDOM % 2]}
-    case $((RANDOM % 4)) in
+    local victim=${LAB_SERVERS[RANDOM % 2]} kind=$((RANDOM % 4))
+    if [ $kind = 2 ]; then # The power cut would end a leaked session too.
+        require "no ssh session has leaked on $victim" has_no_leaked_session "$victim"
+    fi
+    case $kind in
     0 | 1) lab_kill_service "$victim" && sleep $((RANDOM % 5)) && lab_on "$victim" systemctl restart postfix dovecot ;;
     2) lab_power_off "$victim" && sleep $((RANDOM % 10)) && lab_boot "$victim" ;;
     3) lab_baton failover mail --wait && lab_baton failback mail --wait ;;
@@ -95,3 +141,7 @@ check "memory and descriptor use do not grow" awk -v faults=$faults '{ kib[NR] =
         exit last > first * 1.02 || after > before
     }' "$LAB_DIR/sizes"
 cat "$LAB_DIR/output"
+for server in "${LAB_SERVERS[@]}"; do
+    check "no ssh session has leaked on $server" has_no_leaked_session "$server"
+    check "no ssh connection has leaked on $server" wait_for 90 has_no_leaked_connection "$server"
+done
