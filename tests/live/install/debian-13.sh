@@ -30,6 +30,11 @@ check() { # TITLE COMMAND…
     fi
 }
 
+# The last line counts the tests that were skipped entirely. The list above it also has those that skipped a part.
+has_run_all_tests() { # OUTPUT_FILE
+    tail -n 1 "$1" | grep -xE '[1-9][0-9]* passed, [0-9]+ failed' && ! grep '^Skipped' "$1"
+}
+
 [ -d "$debian" ] || unshare --mount debootstrap --variant=minbase trixie "$debian" >"$work/log" 2>&1 ||
     { tail "$work/log" && exit 1; }
 cp /etc/resolv.conf /etc/hosts "$debian/etc/" && mkdir -p "$debian/baton" || exit 2
@@ -37,9 +42,10 @@ cp /etc/resolv.conf /etc/hosts "$debian/etc/" && mkdir -p "$debian/baton" || exi
     tar --null --verbatim-files-from -T - --ignore-failed-read -cf -) | tar -C "$debian/baton" -xf - || exit 2
 
 check "tools/demo" inside tools/demo
-check "the demo's servers ran systemd" awk '/run on loopback addresses/ { exit 1 }' "$work/output.tools-demo"
+# Servers on loopback addresses have no link.
+check "the demo's servers ran systemd" grep 'loses its power: link down' "$work/output.tools-demo"
 check "tools/test" inside tools/test
-check "tools/test has installed all that it needs" awk '/^Skipped on/ { exit 1 }' "$work/output.tools-test"
+check "tools/test has installed all that it needs" has_run_all_tests "$work/output.tools-test"
 check "baton new works with Debian 13's OpenSSH" inside "tools/install-packages debian-13 && tests/live/install/new-shapes.sh build"
 check "the Debian packages pass lintian" inside "tools/package --lint"
 # shellcheck disable=SC2016  # the shell in the chroot runs the command substitution
