@@ -30,6 +30,15 @@ has_all() { wait_for 60 lab_is_active "$1" && [ "$(count_addresses "$1") $(count
 hooks_were() { [ "$(xargs <"$LAB_DIR/share/hooks")" = "$1" ] || { cat "$LAB_DIR/share/hooks" && false; }; }
 has_hooks() { wait_for 20 hooks_were "$1" && : >"$LAB_DIR/share/hooks"; }
 
+# Baton calls the service DOWN while a requirement fails, so the fault must be real for the client too.
+block_client() { lab_on "$1" ip rule "$2" to "$(lab_address client)" sport "$SERVICE_PORT" prohibit; } # SERVER add|del
+break_server() { lab_on "$1" rm /run/well && block_client "$1" add; }
+repair_server() { block_client "$1" del && lab_on "$1" touch /run/well; }
+
+# Each address is a step of its own, so the duration of a move depends on the machine's load. Baton's reaction is
+# therefore timed by the first address that moves.
+has_lost_an_address() { [ "$(count_addresses "$1")" -lt 64 ]; }
+
 check "preflight passes" lab_preflight_passes
 require "batond starts" lab_start_batond
 require "server01 gets all addresses" has_all server01 server02
@@ -48,11 +57,11 @@ is_not_ready "the command fails" 'rm /run/well' ': >/run/well'
 is_not_ready "a link has no carrier" 'ip link set bt2 down' 'ip link set bt2 up'
 require "server02 is ready again" wait_for 60 lab_all_well server01
 
-lab_on server01 rm /run/well
+break_server server01 || exit 2
 require "the addresses leave a node on which the command fails" has_all server02 server01
 check "... the hooks run in their order, and the failure of one stops nothing" has_hooks 'loss server01 0 gain server02 1'
 check "... but is reported" lab_log_has 'on_loss has exited with 1'
-lab_on server01 touch /run/well
+repair_server server01
 require "server01 is ready again" wait_for 60 lab_all_well server02
 
 lab_stop_batond
@@ -63,17 +72,22 @@ check "... no hook runs twice" has_hooks ''
 # With this fence an unplugged server may keep the addresses. TCP backs off during a long cut.
 lab_event by-hand server01
 lab_cut server02
-require "an unplugged server is replaced" wait_for 30 lab_is_active server01
+require "an unplugged server is replaced" wait_for 30 lab_has_address server01
+require "... completely" wait_for 60 lab_is_active server01
 lab_event by-hand-end server01
 wait_for 90 lab_status 'any(.nodes[]; .name == "server02" and any(.probes[]; .name == "ssh" and .run > 15))'
 lab_reconnect
-check "server02 loses the addresses as soon as it is reconnected" wait_for 10 not lab_has_address server02
+check "server02 loses the addresses as soon as it is reconnected" wait_for 10 has_lost_an_address server02
 check "... all of them" has_all server01 server02
 check "... and its hook runs then" has_hooks 'gain server01 1 loss server02 0'
 require "all is well" wait_for 60 lab_all_well server01
 
-lab_each lab_on rm /run/well
-wait_for 30 lab_is_in_state server01 Degraded && wait_for 30 lab_is_in_state server02 Degraded
-check "the addresses stay while a requirement fails on all nodes" lab_has_address server01
-lab_on server02 touch /run/well
-check "... and move at once to the first node that recovers" wait_for 20 lab_is_active server02
+# The standby fails first, or a move could begin between the two faults.
+break_server server02
+require "the requirement fails on the standby" wait_for 30 lab_is_in_state server02 Degraded
+break_server server01
+require "... and on the active node" wait_for 30 lab_is_in_state server01 Degraded
+check "the addresses stay while a requirement fails on all nodes" not has_lost_an_address server01
+repair_server server02
+check "... and move at once to the first node that recovers" wait_for 10 has_lost_an_address server01
+check "... all of them" has_all server02 server01
