@@ -13,6 +13,13 @@ has_sequence() { # LIST: the expected sequence of VM power changes and service s
         for _, line in ipairs(lab.log) do list[#list + 1] = line:match ": vm " and line or line:match ".* Running$" end
         return table.concat(list, "; ")' | tee /dev/stderr | grep -qxF -- "$1"
 }
+# Baton switches the VM on a few seconds after the fence, whether or not the other node's start has ended.
+has_fenced_first() { # VM NEW_SERVER
+    local start="$2: service MailService Running"
+    has_sequence "$1 Off; $start; $1 Running" || has_sequence "$1 Off; $1 Running; $start"
+}
+# Until Baton has checked what starts at boot, a fence leaves the node off.
+knows_boot() { status_is 'all(.nodes[]; tostring | contains("nothing starts at boot"))'; }
 preflight_reports() { # OUTCOME TEXT: for the fence check of server01
     baton preflight --json --config "$work/baton.xml" | jq '.groups[0].checks[] | select(.name == "fence-1" and .node == "server01")' |
         tee /dev/stderr | jq -es --arg outcome "$1" --arg text "$2" 'any((.outcome == "ok") == ($outcome == "ok") and (.detail | contains($text)))'
@@ -27,7 +34,7 @@ configure() {
   $(hosts_secrets)<secret name="wrong" file="$work/share.secret"/>
   <group name="mail">
     <resources><service name="MailService" port="25" expect="220"/></resources><fencing-tokens keep="no"/>
-    <fence kind="hyper-v" timeout="30">
+    <fence kind="hyper-v">
       <host name="hv01" address="127.0.0.4"><winrm user="baton" password="$1" port="$port"/></host>
       <host name="hv02" address="127.0.0.5"><winrm user="baton" password="windows" port="$port"/></host>
       <set node="server01" name="host" value="hv01"/>
@@ -68,6 +75,7 @@ lua 'lab.one.state = "Running"' >/dev/null
 configure wrong
 start_batond
 require "batond adopts the service" wait_for 60 is_ready server01
+require "... and may switch both nodes on after a fence" wait_for 90 knows_boot
 require "preflight with batond finds a wrong password" preflight_reports failed "hv01: the account baton is refused"
 
 # ---- server01's VM is Saved; only the state Off proves a fence ------------------------------------
@@ -93,13 +101,13 @@ retry_with 'lab.hv01.vms, lab.hv01.faults["remove-vmsavedstate"] = { lab.one }, 
 require "a saved state that can't be deleted blocks the failover" is_blocked_by "Access is denied"
 retry_with 'lab.hv01.faults = {}'
 require "the saved state is deleted, and server01 returns as the standby" wait_for 60 is_ready server02
-require "... in this order" has_sequence "hv01: vm SERVER01 Off; server02: service MailService Running; hv01: vm SERVER01 Running"
+require "... after the fence" has_fenced_first "hv01: vm SERVER01" server02
 
 # ---- server02 runs on the other host, and is cut off ----------------------------------------------
 
 lua 'lab.log, lab.server02.faults.down = {}, true' >/dev/null
 require "server01 takes over, and server02 returns" wait_for 60 is_ready server01
-require "... in this order" has_sequence "hv02: vm Bob's [2]* Off; server01: service MailService Running; hv02: vm Bob's [2]* Running"
+require "... after the fence" has_fenced_first "hv02: vm Bob's [2]*" server01
 require "preflight with batond" preflight_reports ok "the power is on"
 
 stop_batond
