@@ -142,7 +142,9 @@ function calls.functions.cmdlet(host, name, parameters)
     host.lab.trace(host, format_cmdlet(name, parameters))
     name = name:lower()
     if MODULES[name] and host.delays.module > 0 and not calls.session()[MODULES[name]] then
+        calls.session().loads_module = true
         calls.sleep(host.delays.module)
+        calls.session().loads_module = false
         calls.session()[MODULES[name]] = true
     end
     if not name:find "^st%l+%-service$" then -- services.lua applies the faults of these cmdlets.

@@ -170,6 +170,9 @@ end
 function lab.command_ended(number)
     local session = processes.sessions[number]
     processes.sessions[number] = nil
+    if session.loads_module then
+        session.host.killed_while_loading = true
+    end
     for _, stream in ipairs(session.files) do
         files.close(session.host, stream)
     end

@@ -102,7 +102,7 @@ cold_powershell() {
     require "the loss is noticed" wait_for 60 not is 'return lab.server02.started' 0
     change 'lab.server01.services.MailService.exit_code = 1067 lab.crash(lab.server01, "MailService")'
     ok "server02 takes over" wait_for 90 serves server02
-    ok "no PowerShell was killed while it loaded its modules" not has_event 'server02.*ended during the command'
+    ok "no PowerShell was killed while it loaded its modules" is 'return lab.server02.killed_while_loading' nil
 }
 
 web_mail() {
