@@ -62,7 +62,9 @@ static int append_bytecode(lua_State *L, const void *code, size_t len, void *arg
 static int compile_cached(lua_State *L, int slot, const char *text, size_t len)
 {
     struct policy *policy = host_get_policy(L);
-    struct policy_chunk **cache = policy->source->chunks, *chunk, made = {0};
+    bool is_policy_file = slot == 1;
+    struct policy_chunk **cache = is_policy_file ? NULL : policy->source->chunks;
+    struct policy_chunk *chunk, made = {0};
     int status;
 
     snprintf(made.name, sizeof made.name, "@%s", policy->file[slot]);

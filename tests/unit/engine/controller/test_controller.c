@@ -57,7 +57,11 @@ static struct world_pair params[2];
 static struct policy *load_policy(const char *text, struct baton_error *error)
 {
     struct policy_source source = {
-        .file = "mail.lua", .text = text, .len = strlen(text), .read = modules_read};
+        .file = "mail.lua",
+        .text = text,
+        .len = strlen(text),
+        .read = modules_read,
+        .chunks = &modules_cache.chunks};
     struct policy *policy = NULL;
 
     policy_new(

@@ -99,7 +99,11 @@ static void start_controller(void)
         .on_record = on_record,
     };
     struct policy_source source = {
-        .file = "test.lua", .text = lua, .len = strlen(lua), .read = modules_read};
+        .file = "test.lua",
+        .text = lua,
+        .len = strlen(lua),
+        .read = modules_read,
+        .chunks = &modules_cache.chunks};
 
     setup.memory = memory;
     policy_new(&source, &site, NULL, setup.world, &setup.policy, &error);

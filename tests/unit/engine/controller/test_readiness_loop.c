@@ -38,6 +38,7 @@ static struct policy *load_policy(void)
         .text = policy_lua,
         .len = strlen(policy_lua),
         .read = modules_read,
+        .chunks = &modules_cache.chunks,
     };
     struct policy *policy = NULL;
     struct baton_error error = {0};

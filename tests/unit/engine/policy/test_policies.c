@@ -45,7 +45,8 @@ static struct policy *load_text(const char *name, const char *text, struct baton
         .text = text,
         .len = strlen(text),
         .add_globals = rewriter_register,
-        .read = modules_read};
+        .read = modules_read,
+        .chunks = &modules_cache.chunks};
     struct policy *policy = NULL;
 
     policy_new(&source, &site, NULL, sim_daemon_world(sim, SIM_CONTROLLER), &policy, error);
