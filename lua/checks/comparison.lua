@@ -1,17 +1,12 @@
 --- Preflight checks that compare each standby with the active node, where the service is known to work.
 
-local inventory    = require "inventory"
 local remote       = require "remote"
 local tables       = require "tables"
 local unit_scripts = require "unit_scripts"
 
 local comparison = {}
 
-local ACCOUNTS = table.concat({ unit_scripts.READ_SERVICE,
-    script_file "preflight/accounts.sh" }, "\n")
 local SOFTWARE = script_file "preflight/software.sh"
-local FILES = script_file "inventory/files.sh"
-local WINDOWS_FILES = script_file "inventory/files.ps1"
 
 -- Returns a function that waits for a script, and returns { KIND = { NAME = VALUE } }; `uses` is a set of "KIND NAME".
 local function make_fetcher(script, ...)
@@ -126,8 +121,9 @@ end
 ---@param paths string[]  files, and on Linux also directories
 ---@return Check
 function comparison.make_files_check(paths)
-    return inventory.make_check { name = "same-files", title = "the named files are as on the active node",
-        script = FILES, windows = WINDOWS_FILES, arguments = paths, required = paths,
+    return require("inventory").make_check { name = "same-files", title = "the named files are as on the active node",
+        script = script_file "inventory/files.sh", windows = script_file "inventory/files.ps1",
+        arguments = paths, required = paths,
         advice = "copy the right version to all servers, or correct the setting same_files; Baton copies nothing" }
 end
 
@@ -155,7 +151,8 @@ function comparison.make_checks(resources, find_active)
     }
     if directories[1] then
         local item = { name = "same-ids", title = "user and group IDs are as on the active node" }
-        local fetch = make_fetcher(ACCOUNTS, table.concat(units, " "), table.unpack(directories))
+        local script = unit_scripts.READ_SERVICE .. "\n" .. script_file "preflight/accounts.sh"
+        local fetch = make_fetcher(script, table.concat(units, " "), table.unpack(directories))
         table.insert(checks, make_check(item, fetch, compare_accounts, find_active))
     end
     return checks

@@ -415,8 +415,7 @@ local function list_systemd_units(spec)
     return tables.list_field(spec.resources, "unit")
 end
 
-local UNIT_STATE = unit_scripts.READ_SERVICE
-local ESCAPES    = UNIT_STATE .. script_file "preflight/escapes.sh"
+local ESCAPES = script_file "preflight/escapes.sh"
 
 -- Wraps a check so that it returns its last pass again while the units are unchanged. Returns the check.
 local function remember_pass(list, item)
@@ -470,7 +469,7 @@ local function make_cgroup_check(spec)
                 end
 
                 local result = node:exec { timeout = 20,
-                    command = remote.shell(ESCAPES, r.unit, has_own_port and "port" or "",
+                    command = remote.shell(unit_scripts.READ_SERVICE .. ESCAPES, r.unit, has_own_port and "port" or "",
                         table.concat(list_systemd_units(spec), " "), table.concat(required, " ")) }
                 if not result.ok then
                     return remote.to_unknown(result)

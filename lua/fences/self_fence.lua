@@ -3,10 +3,11 @@
 --- A watcher process on a node resets it when its lease expires. Each issue of a lease has a number, the grant. A Lease
 --- is changed by arming before a start, by the fence, and, between operations, by `update_arming`.
 
-local remote   = require "remote"
-local resource = require "resource"
-local tables   = require "tables"
-local watcher  = require "watcher"
+local remote       = require "remote"
+local resource     = require "resource"
+local tables       = require "tables"
+local watcher      = require "watcher"
+local watcher_base = require "watcher_base"
 
 local self_fence = {}
 
@@ -224,7 +225,7 @@ function SelfFence:arm_node(node)
     local state = self.nodes[node]
     local old = self:get_lease(node)
     if old and not self:is_lease_current(old) then
-        local is_disarmed = self:renew_lease(node, old) and watcher.disarm(record, node, TIMEOUT)
+        local is_disarmed = self:renew_lease(node, old) and watcher_base.disarm(record, node, TIMEOUT)
         if not is_disarmed then
             return nil, "the self-fencing watcher of an earlier configuration could not be disarmed"
         end
@@ -440,7 +441,7 @@ function SelfFence:update_arming(node)
             record:change_lease(lease, { is_armed = false })
         end
     elseif is_needless and not operation then
-        watcher.disarm(record, node, TIMEOUT)
+        watcher_base.disarm(record, node, TIMEOUT)
     elseif is_wanted and now() >= state.arm_at and not self:is_fully_armed(node) then
         self:arm_node(node)
     end

@@ -202,6 +202,7 @@ function policy_loader.load(primitives, complete)
     end
     policy_merge.reject_unused(core, merged, list, table.concat(sources, "\n"))
     running, sources, setting_values.depth = nil, nil, nil
+    guard_syntax, policy_merge = nil, nil -- see BUILDERS in prelude.lua
     return merged.spec
 end
 

@@ -264,6 +264,18 @@ end
 
 local futility, housekeeping, node_report -- the modules of a status check
 
+-- The modules that only build the policy. Each group has its own copy of their code.
+local BUILDERS = { "assembly", "comparison", "conditions", "default_health", "entry_merge", "fence_levels",
+    "guard_syntax", "limits", "move_checks", "policy_merge", "preflight", "probe_list", "probes", "repairs",
+    "requirements", "resource_merge", "transition_checks" }
+
+-- Lets the collector free those functions of the builders that the finished policy does not refer to.
+local function release_builders()
+    for _, name in ipairs(BUILDERS) do
+        core.modules[name] = nil
+    end
+end
+
 local function load_policy()
     local policy_loader = require "policy_loader"
     local resource = require "resource"
@@ -275,7 +287,7 @@ local function load_policy()
     require "removal"
     require "witness"
     require "json" -- A function of the policy may require it later.
-    return policy_loader.load(core, function(spec)
+    local completed = policy_loader.load(core, function(spec)
         resources = require("assembly").complete(spec, { run_probe = run_probe_once, isolate = core.isolate,
             get_condition = core.get_condition, explain_condition = core.explain_condition,
             get_report = core.get_report, get_boot = core.get_boot, is_as_expected = core.is_as_expected,
@@ -287,6 +299,15 @@ local function load_policy()
             other_groups_on = core.other_groups_on, has_busy_server = core.has_busy_server })
         return resources
     end)
+    release_builders()
+    return completed
+end
+
+local function make_builtin_checks(spec)
+    local tools = { clock = kinds.clock.run, run_probe = run_probe_once, list = resources }
+    local checks = require("preflight").make_checks(spec, tools)
+    release_builders()
+    return checks
 end
 
 -- Returns the node's report for the engine. Waits.
@@ -373,11 +394,12 @@ math.random = core.random
 require("guard_text").wall_by_minute = core.wall_by_minute
 require("duration").record_argument = core.note_seconds
 
--- `require` can load a module only while the policy is being loaded, so load `windows` now if a node needs it.
+-- `require` can load a module only while the policy is being loaded, so load those for Windows now if needed.
 for _, node in ipairs(group.nodes) do
     if remote.is_windows(node) then
         require "windows"
         require "windows_commands"
+        require "windows_ports"
     end
 end
 
@@ -415,8 +437,5 @@ return {
     step_plan = describe_step,
     step_run = run_step,
     step_undo = undo_step,
-    generic = function(spec)
-        return require("preflight").make_checks(spec,
-            { clock = kinds.clock.run, run_probe = run_probe_once, list = resources })
-    end,
+    generic = make_builtin_checks,
 }

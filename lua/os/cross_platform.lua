@@ -1,7 +1,6 @@
 --- Runs an operation on a Linux or a Windows node. The caller gives one script for sh and one for PowerShell.
 
-local powershell = require "powershell"
-local remote     = require "remote"
+local remote = require "remote"
 
 local cross_platform = {}
 
@@ -14,7 +13,7 @@ local cross_platform = {}
 ---@return Result
 function cross_platform.run(node, timeout, linux, windows, ...)
     if remote.is_windows(node) then
-        return powershell.run(node, { timeout = timeout }, windows, ...)
+        return require("powershell").run(node, { timeout = timeout }, windows, ...)
     end
     return node:exec { command = remote.shell(linux, ...), timeout = timeout }
 end
@@ -29,7 +28,7 @@ end
 ---@return Result
 function cross_platform.run_as_owner_of(path, node, timeout, linux, windows, ...)
     if remote.is_windows(node) then
-        return powershell.run(node, { timeout = timeout }, windows, ...)
+        return require("powershell").run(node, { timeout = timeout }, windows, ...)
     end
     return node:exec { command = remote.shell_as_owner_of(path, linux, ...), timeout = timeout }
 end

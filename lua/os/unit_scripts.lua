@@ -3,6 +3,7 @@
 local unit_scripts = {}
 
 --- Defines read_service (see systemd/members.sh) and the functions that it uses. Ends with a newline.
+--- The text is long, and each group holds its own copies, so prepend it to a rare command only when that is sent.
 unit_scripts.READ_SERVICE = table.concat({
     script_file "linux/cgroup.sh",
     script_file "systemd/properties.sh",

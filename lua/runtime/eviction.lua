@@ -9,8 +9,7 @@ local unit_scripts = require "unit_scripts"
 
 local eviction = {}
 
-local EVICT = table.concat({ unit_scripts.READ_SERVICE,
-    script_file "permit/common.sh", script_file "linux/evict.sh" }, "\n")
+local EVICT = script_file "permit/common.sh" .. "\n" .. script_file "linux/evict.sh"
 
 --- Returns true if resource `i` on the node would be a second instance: another node runs it, or owns it and may.
 ---@param list ResourceList
@@ -78,7 +77,8 @@ function eviction.make_stop(list, i, stop)
         end
         local sudo, command = split_sudo(request.command)
         local unit = is_unit and r.unit or ""
-        local wrapper = { "sh", "-c", EVICT, "sh", format_paths(list, node), unit,
+        local script = unit_scripts.READ_SERVICE .. "\n" .. EVICT
+        local wrapper = { "sh", "-c", script, "sh", format_paths(list, node), unit,
             format_listener_kill(list, list[i], node) }
         request = tables.merge({}, request)
         request.command = tables.join(sudo, wrapper, command)

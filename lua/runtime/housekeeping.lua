@@ -3,12 +3,12 @@
 ---
 --- A run that neither waits nor reads the clock is not repeated until the report, or a fact that it has read, changes.
 
-local autostart  = require "autostart"
-local node_hooks = require "node_hooks"
-local permit     = require "permit"
-local resource   = require "resource"
-local shutdown   = require "shutdown"
-local watcher    = require "watcher"
+local autostart    = require "autostart"
+local node_hooks   = require "node_hooks"
+local permit       = require "permit"
+local resource     = require "resource"
+local shutdown     = require "shutdown"
+local watcher_base = require "watcher_base"
 
 local housekeeping = {}
 
@@ -58,7 +58,7 @@ local function disarm_unused_watcher(list, node, seconds)
     local is_released = group.paused and is_idle(list, node)
     local is_unused = is_released or not list.self_fence
     if is_unused and record.leases[node.name] then
-        deadline(seconds, watcher.disarm, record, node, seconds)
+        deadline(seconds, watcher_base.disarm, record, node, seconds)
     end
 end
 

@@ -4,8 +4,7 @@
 --- from the controller; if that fails or there is none, it connects to the ping hosts by TCP. The guard prevents moves
 --- while none of them answers.
 
-local powershell = require "powershell"
-local remote     = require "remote"
+local remote = require "remote"
 
 local isolation = {}
 
@@ -110,7 +109,8 @@ function isolation.gateway_probe(spec)
         run = function(node)
             local fields = { timeout = spec.timeout, query = "gateway.up", per_server = true }
             if remote.is_windows(node) then
-                return remote.to_yes_no(powershell.run(node, fields, WINDOWS_PING, group.gateway), NO_REPLY, words)
+                local result = require("powershell").run(node, fields, WINDOWS_PING, group.gateway)
+                return remote.to_yes_no(result, NO_REPLY, words)
             end
             fields.command = { "ping", "-c", "1", "-W", tostring(math.ceil(spec.timeout / 2)), group.gateway }
             return remote.to_yes_no(node:exec(fields), NO_REPLY, words)

@@ -2,15 +2,12 @@
 ---
 --- It is the service if it runs as root or as the service's user, and uses the group's data; see linux/identify.sh.
 
-local powershell     = require "powershell"
 local remote         = require "remote"
 local status_request = require "status_request"
 local tables         = require "tables"
 
 local listeners = {}
 
-local ON_WINDOWS = script_file "windows_service/find.ps1" .. "\n" .. script_file "windows_service/leftovers.ps1"
-    .. "\n" .. script_file "windows_service/identify.ps1"
 local ON_LINUX = script_file "linux/listeners.sh" .. "\n" .. script_file "linux/identify.sh"
 
 local TIMEOUT = 2 -- seconds
@@ -29,7 +26,7 @@ end
 local function send_request(list, r, node, action, fields)
     if remote.is_windows(node) then
         local service = r.kind == "service" and r.name or ""
-        return powershell.run(node, fields, ON_WINDOWS, service, r.port)
+        return require("windows_ports").identify(node, fields, service, r.port)
     end
     fields.command = tables.join(listeners.make_command(list, r, node), { action })
     return node:exec(fields)

@@ -1,12 +1,10 @@
 --- Repeats a probe of the service from the nodes when the controller gets no connection. A firewall or a broken
 --- route may hide a working service from the controller alone.
 
-local powershell = require "powershell"
-local remote     = require "remote"
+local remote = require "remote"
 
 local witness = {}
 
-local ON_WINDOWS = script_file "windows/connect.ps1"
 local ON_LINUX = script_file "probe/connect.sh"
 
 local TIMEOUT = 4 -- seconds
@@ -44,7 +42,7 @@ local function connect(from, host, port, request)
     local greeting = request.greeting or ""
     local fields = { timeout = TIMEOUT, query = ("connect:%d:%s"):format(port, host) }
     if remote.is_windows(from) then
-        return powershell.run(from, fields, ON_WINDOWS, host, port, #greeting, greeting)
+        return require("windows_ports").connect(from, fields, host, port, greeting)
     end
     local prompt = get_prompt(request)
     local bytes_to_read = #greeting

@@ -12,9 +12,8 @@ autostart.TIMEOUT = 10
 
 local TRACK_EVERY = 60 -- seconds
 
-local IS_ENABLED = table.concat({ unit_scripts.READ_SERVICE,
-    script_file "systemd/boot.sh", script_file "container/common.sh", script_file "permit/common.sh",
-    script_file "preflight/is_enabled.sh" }, "\n")
+local IS_ENABLED = table.concat({ script_file "systemd/boot.sh", script_file "container/common.sh",
+    script_file "permit/common.sh", script_file "preflight/is_enabled.sh" }, "\n")
 
 --- Returns true if Baton can find out whether the resource starts at boot.
 ---@param r Resource
@@ -55,7 +54,8 @@ local function make_command(r, resources, drop_in)
     end
     local own_drop_in = permit.guards(r) and drop_in or "none"
     local disks = table.concat(list_unguarded_disks(resources), "\n")
-    return remote.shell(IS_ENABLED, r.unit, port, own_drop_in, disks, table.concat(guarded, " "))
+    local script = unit_scripts.READ_SERVICE .. "\n" .. IS_ENABLED
+    return remote.shell(script, r.unit, port, own_drop_in, disks, table.concat(guarded, " "))
 end
 
 -- Returns the name of a resource that starts at boot on the node, false if there is none, or nil if unknown. Waits.

@@ -20,8 +20,8 @@ local RELEASE = script_file "permit/release.sh" .. "\n"
 local CHANGE  = COMMON .. script_file "permit/change.sh"
 local REMOVE  = COMMON .. RELEASE .. script_file "permit/remove.sh" .. "\n"
 local COMMAND = script_file "permit/command.sh"
-local INSTALL = table.concat({ script_file "shutdown/prepare.sh", unit_scripts.READ_SERVICE,
-    script_file "permit/members.sh", RELEASE, script_file "permit/install.sh" }, "\n")
+local PREPARE = script_file "shutdown/prepare.sh"
+local INSTALL = table.concat({ script_file "permit/members.sh", RELEASE, script_file "permit/install.sh" }, "\n")
 
 local OVERTAKEN = 3 -- the exit code of change.sh if the status was out of date
 
@@ -186,6 +186,8 @@ local function install(list, node, change, stamp, timeout)
         shutdown.format_file("store_on_disk baton-node", "#!/bin/sh\n# Written by Baton.\n" .. REMOVE .. COMMAND),
         "units=" .. remote.quote(units),
         "required=" .. remote.quote(table.concat(list_required_units(list), " ")),
+        PREPARE,
+        unit_scripts.READ_SERVICE,
         INSTALL,
     }, "\n")
     local result = shutdown.run_script(node, script, "files.install", timeout)

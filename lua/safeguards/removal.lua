@@ -1,8 +1,8 @@
 --- The policy's part of the removal of a group or a node; see core/check/removal/removal.h.
 
-local permit   = require "permit"
-local resource = require "resource"
-local watcher  = require "watcher"
+local permit       = require "permit"
+local resource     = require "resource"
+local watcher_base = require "watcher_base"
 
 local removal = {}
 
@@ -40,7 +40,7 @@ function removal.clean(list, node, is_owner, timeout)
     if list.self_fence then
         local lease = list.self_fence:new_lease(node)
         local any_grant = math.maxinteger
-        local report, why = watcher.send_command(node, timeout, "disarm", lease, any_grant)
+        local report, why = watcher_base.send_disarm(node, timeout, lease, any_grant)
         if not report then
             return false, why
         elseif report.state ~= "none" then

@@ -16,46 +16,20 @@
 --- grant of a preflight, arm checks the node and prints "trial SERVER", followed by "forgeable" if other users can
 --- change the lease; disarm prints "revoked" or "renewed".
 
-local remote   = require "remote"
-local shutdown = require "shutdown"
+local remote       = require "remote"
+local shutdown     = require "shutdown"
+local watcher_base = require "watcher_base"
 
 local system = require(remote.on_windows() and "watcher_windows" or "watcher_linux")
 
 local watcher = {}
 
 local BUILDERS = { arm = system.make_arm_request, renew = system.make_renew_request,
-    disarm = system.make_disarm_request, revoke = system.make_revoke_request,
+    disarm = watcher_base.make_disarm_request, revoke = system.make_revoke_request,
     drill = system.make_drill_request, confirm = system.make_confirm_request, regrant = system.make_regrant_request }
 
 --- The smallest grant of a preflight. The nodes recognise such a trial by its 16 digits; a real grant has 17.
 watcher.TRIAL_GRANT_MIN = 1000000000000000
-
----@class WatcherReport
----@field state string
----@field grant? integer
----@field stamp? integer  a timestamp from the node's clock
----@field age? integer    seconds since the lease was last renewed through the share
-
-local function send_request(node, timeout, verb, lease, numbers, fields, second)
-    fields.timeout = timeout
-    fields.housekeeping = verb ~= "revoke" and verb ~= "drill"
-    if verb ~= "renew" and verb ~= "confirm" then
-        fields.effect = "watcher." .. verb
-    end
-    fields.query = ("watcher:%s %s %d %d %s")
-        :format(verb, lease.node, lease.seconds, lease.watchdog, table.concat(numbers, " "))
-    local result = node:exec(fields)
-    if second and result.code == 4 then
-        return send_request(node, timeout, verb, lease, numbers, second)
-    end
-    local state, grant, stamp, age = result.out:match "^(%l+) ?(%d*) ?(%d*) ?(%d*)"
-    if not result.ok then
-        return nil, remote.format_error(result), result
-    elseif not state then
-        return nil, "the command has printed nothing", result
-    end
-    return { state = state, grant = tonumber(grant), stamp = tonumber(stamp), age = tonumber(age) }, nil, result
-end
 
 --- Sends one request to a node's self-fencing watcher. Waits.
 ---@param node Node
@@ -67,7 +41,7 @@ end
 ---@return string? why
 ---@return Result
 function watcher.send_command(node, timeout, verb, lease, ...)
-    return send_request(node, timeout, verb, lease, { ... }, BUILDERS[verb](lease, ...))
+    return watcher_base.send_request(node, timeout, verb, lease, { ... }, BUILDERS[verb](lease, ...))
 end
 
 --- Sends a request about the node's lease to each other reachable node until one succeeds. Waits.
@@ -123,7 +97,8 @@ function watcher.arm(list, node, timeout, lease, grant)
         if not stop_list then
             return false, nil, refusal, {}
         end
-        return true, send_request(node, timeout, "arm", lease, { grant }, BUILDERS.arm(lease, grant, stop_list))
+        local first, second = BUILDERS.arm(lease, grant, stop_list)
+        return true, watcher_base.send_request(node, timeout, "arm", lease, { grant }, first, second)
     end
     -- Send the lease first, because the old one may be about to expire. The stop script follows in its own request.
     local report, why, result = watcher.send_command(node, timeout, "arm", lease, grant)
@@ -131,29 +106,6 @@ function watcher.arm(list, node, timeout, lease, grant)
         return nil, report, why, result
     end
     return shutdown.store_stop_list(list, node, timeout), report, why, result
-end
-
---- Disarms self-fencing on the node, and removes its lease. First journals that no fence may rely on the lease. Waits.
----@param record StartRecord
----@param node Node
----@param timeout number  seconds
----@return boolean disarmed
-function watcher.disarm(record, node, timeout)
-    local lease = record.leases[node.name]
-    if not lease then
-        return true
-    end
-    local grant = lease.grants[#lease.grants]
-    record:change_lease(lease, { is_armed = false, is_revoked = true })
-    record:await_durable()
-    local report = watcher.send_command(node, timeout, "disarm", lease, grant)
-    local has_ended = report and report.state == "none"
-    local is_same_lease = lease == record.leases[node.name] and lease.grants[#lease.grants] == grant
-    if not (has_ended and is_same_lease) then
-        return false
-    end
-    record:set_lease(node, nil)
-    return true
 end
 
 return watcher

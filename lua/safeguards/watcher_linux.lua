@@ -1,9 +1,10 @@
 --- Builds the requests for the self-fencing watcher of a Linux node. watcher.lua documents each function and its
 --- output.
 
-local remote   = require "remote"
-local shutdown = require "shutdown"
-local signing  = require "signing"
+local remote       = require "remote"
+local shutdown     = require "shutdown"
+local signing      = require "signing"
+local watcher_base = require "watcher_base"
 
 local watcher_linux = {}
 
@@ -11,16 +12,13 @@ local USERS  = script_file "linux/share_users.sh" .. "\n"
 local COMMON = script_file "watcher/common.sh" .. "\n"
 local WATCH  = COMMON .. USERS .. signing.SCRIPT .. script_file "watcher/watch.sh"
 local ARM    = COMMON .. script_file "watcher/arm.sh"
-local DISARM = COMMON .. USERS .. script_file "watcher/disarm.sh"
 local TIMER  = script_file "watcher/timer.pl"
 local REVOKE = script_file "watcher/revoke.sh"
 local RELAY  = USERS .. signing.SCRIPT .. script_file "watcher/relay.sh"
 
 local WATCHDOG_MARGIN = 1 -- seconds from the watchdog's timeout to the reset
 
-local function lease_directory(lease)
-    return ("%s/.baton-fence/%s/%s"):format(lease.share, group.name, lease.node)
-end
+local lease_directory = watcher_base.lease_directory
 
 function watcher_linux.make_arm_request(lease, grant)
     return { command = remote.shell(ARM, group.name, lease_directory(lease), grant, lease.seconds,
@@ -29,10 +27,6 @@ end
 
 function watcher_linux.make_renew_request(_, grant, stamp)
     return { command = remote.as_root { "baton:renew", tostring(grant), tostring(stamp) }, urgent = true }
-end
-
-function watcher_linux.make_disarm_request(lease, grant)
-    return { command = remote.shell(DISARM, group.name, lease_directory(lease), grant) }
 end
 
 local function relay(verb)

@@ -162,6 +162,8 @@ static void register_functions(lua_State *L)
     luaL_setfuncs(L, functions, 0);
     push_site(L);
     lua_setfield(L, -2, "site");
+    lua_rawgeti(L, LUA_REGISTRYINDEX, host_get_policy(L)->modules_ref);
+    lua_setfield(L, -2, "modules");
 }
 
 /* ---- Loading --------------------------------------------------------------------------------- */
@@ -318,6 +320,8 @@ static enum baton_err load_policy(struct policy *policy, struct baton_error *err
     /* Most of the memory is code, which stays. The default collector would let it double. The
      * change of mode also frees the garbage from loading. */
     lua_gc(policy->L, LUA_GCGEN, GC_MINOR_PERCENT, GC_MAJOR_PERCENT);
+    /* After a full collection that frees little, Lua waits for this growth instead. */
+    lua_gc(policy->L, LUA_GCSETPAUSE, 100 + GC_MAJOR_PERCENT);
     return BATON_OK;
 }
 

@@ -1,5 +1,6 @@
 /* Tests loading policies and modules from files. */
 #include "check/loader.h"
+#include "fixtures/simulated/site_resources.h"
 #include "fixtures/temporary.h"
 #include "unit.h"
 
@@ -168,4 +169,52 @@ TEST(a_syntax_error_names_file_and_line)
 {
     write_file("policy.lua", "return policy {\n  probes = }\n", 0644);
     assert_refused(BATON_INVALID, "policy.lua:2:");
+}
+
+/* Fails the test for a file of a feature that the group lacks. Two such scripts are needed:
+ * watcher/disarm.sh for the watcher of an earlier configuration, and container/common.sh for a unit
+ * that starts a container. */
+static enum baton_err read_needed_file(
+    void *arg, const char *name, char **text, size_t *len, char *path, size_t path_size,
+    struct baton_error *failure)
+{
+    static const char *const unneeded[] = {"windows",       "powershell",        ".ps1",
+                                           "container.lua", "container/control", "container/status",
+                                           "self_fence",    "watcher.lua",       "watcher_linux",
+                                           "watcher/arm",   "watcher/watch",     "inventory"};
+    enum baton_err err = loader_read_module(arg, name, text, len, path, path_size, failure);
+
+    for (size_t i = 0; i < sizeof unneeded / sizeof unneeded[0]; i++) {
+        ck_assert_msg(strstr(path + strlen(folder), unneeded[i]) == NULL, "%s is loaded", path);
+    }
+    return err;
+}
+
+TEST(a_plain_linux_group_loads_no_files_of_other_features)
+{
+    static const struct world_pair unit[] = {{"name", "shop.service"}, {"port", "80"}};
+    static const struct world_pair kind = {"kind", "hook"};
+    static const struct site_element fence = {
+        .tag = "fence", .file = "baton.xml", .n_attributes = 1, .attribute = &kind};
+    struct loader_options options = {.lua_directory = folder};
+    struct policy_source source = {
+        .file = SOURCE_DIR "/policies/default.lua",
+        .read = read_needed_file,
+        .read_arg = &options,
+        .add_globals = loader_add_globals,
+        .checks = true};
+    struct policy *policy;
+    char *text;
+
+    site.floating = "192.0.2.100/24";
+    site.interface = "eth0";
+    site.fence = &fence;
+    site.n_fences = 1;
+    site_resources_set(&site, "unit", unit, 2);
+    ck_assert_int_eq(loader_read_file(source.file, &text, &source.len, &error), BATON_OK);
+    source.text = text;
+    policy_new(&source, &site, NULL, loader_stub_world(), &policy, &error);
+    ck_assert_msg(policy != NULL, "%s", error.text);
+    policy_free(policy);
+    free(text);
 }
