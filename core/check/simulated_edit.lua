@@ -6,7 +6,9 @@ local resource_list = require "resource_list"
 local new = resource_list.new
 
 local function edit_resource(r)
-    r.name = renames > 0 and ("%s-%d"):format(r.name:sub(1, 56), renames) or r.name
+    if renames > 0 then
+        r.name = ("%s-%d"):format(r.name:sub(1, 56), renames)
+    end
     r.sim_name = ("%s#%d"):format(r.sim_name, edits)
     for _, verb in ipairs { "start", "kill", "stop" } do
         r[verb].effect = r.sim_name .. "." .. verb
@@ -15,14 +17,19 @@ local function edit_resource(r)
     table.insert(r.stop.command, "edit-" .. edits)
 end
 
+local function has_only_commands(r)
+    for _, verb in ipairs { "start", "kill", "stop", "status" } do
+        if type(r[verb]) ~= "table" or not r[verb].command then
+            return false
+        end
+    end
+    return true
+end
+
 function resource_list.new(...)
     local list = new(...)
     for _, r in ipairs(list) do
-        local is_data = not r.address
-        for _, verb in ipairs { "start", "kill", "stop", "status" } do
-            is_data = is_data and type(r[verb]) == "table" and r[verb].command
-        end
-        if is_data then
+        if not r.address and has_only_commands(r) then
             edit_resource(r)
         end
     end

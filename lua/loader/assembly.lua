@@ -21,21 +21,27 @@ local assembly = {}
 
 local ADDRESS_TIMEOUT = 10 -- seconds to add or remove an address
 local LAST_RESORT     = 30 -- seconds, as in default.lua
-local WITNESS_DELAY = 45 -- seconds, as in default.lua
+local WITNESS_DELAY   = 45 -- seconds, as in default.lua
 
 local function add_fences(list, spec)
     local fences = fence_levels.build_from_config(list)
-    spec.fence, spec.checks = tables.join(fences), tables.join(spec.checks, fences.checks)
+    spec.fence = tables.join(fences)
+    spec.checks = tables.join(spec.checks, fences.checks)
     spec.remediation = tables.join(spec.remediation, fences.remediation)
     tables.merge(list.probes, fences.probes)
-    list.fence_probes, list.has_fence = fences.probes, fences[1] ~= nil
+    list.fence_probes = fences.probes
+    list.has_fence = fences[1] ~= nil
     for i, level in ipairs(fences) do
-        spec.self_fence = list.self_fence and level == list.self_fence.level and i or spec.self_fence
-        spec.drill_fence = level == fences.drill_level and i or spec.drill_fence
+        if list.self_fence and level == list.self_fence.level then
+            spec.self_fence = i
+        end
+        if level == fences.drill_level then
+            spec.drill_fence = i
+        end
     end
 end
 
--- The engine gives a guard the node that takes over. Those of a planned move are about the node that is left.
+-- The engine passes the node that takes over to a guard. The guard of a planned move gets the active node instead.
 local function for_active_node(guard)
     local checked = guards.all(guard)
     return function(_, view)
@@ -52,7 +58,8 @@ local function complete_transitions(list, transitions, only_if)
     for _, t in ipairs(transitions) do
         local reason = t.when
         t.when = conditions.apply(reason, t.only_if, only_if)
-        t.helps, t.condition = checks[t.to], guard_text.format(t.when)
+        t.helps = checks[t.to]
+        t.condition = guard_text.format(t.when)
         if t.from == "Active" then
             t.reason = reason
             t.has_function = guard_text.has_own_function(reason)
@@ -69,16 +76,27 @@ local function complete_transitions(list, transitions, only_if)
     guard_text.finish()
 end
 
+-- Returns the path of a probed share in or below the directory, or nil.
+local function find_share_below(list, directory)
+    local prefix = directory .. "/"
+    for _, p in pairs(list.probes) do
+        if p.kind == "share" then
+            local path = p.path or group.share
+            if path and (path .. "/"):sub(1, #prefix) == prefix then
+                return path
+            end
+        end
+    end
+    return nil
+end
+
 -- Raises an error if a resource mounts the share: a share must be mounted on every node, a resource on only one.
 local function reject_share_mount(list)
     for _, r in ipairs(list) do
-        local mount = r.directory and r.directory .. "/"
-        for _, p in pairs(mount and list.probes or {}) do
-            local path = p.kind == "share" and (p.path or group.share)
-            if path and (path .. "/"):sub(1, #mount) == mount then
-                error(("the share %s must be mounted on all nodes, but the resource %s mounts it on only one: remove"
-                    .. " the share or the resource"):format(path, r.name), 0)
-            end
+        local path = r.directory and find_share_below(list, r.directory)
+        if path then
+            error(("the share %s must be mounted on all nodes, but the resource %s mounts it on only one: remove"
+                .. " the share or the resource"):format(path, r.name), 0)
         end
     end
 end
@@ -106,8 +124,12 @@ function assembly.complete(spec, host)
         resource_probes = {}, restart_deadline = set.restart_deadline, settings = set,
         has_own_health = spec.health ~= health.default })
     for _, r in ipairs(list) do
-        local seconds = set.deadline or r.address and ADDRESS_TIMEOUT or nil
-        r.start_timeout, r.stop_timeout = r.start_timeout or seconds, r.stop_timeout or seconds
+        local seconds = set.deadline
+        if r.address and not seconds then
+            seconds = ADDRESS_TIMEOUT
+        end
+        r.start_timeout = r.start_timeout or seconds
+        r.stop_timeout = r.stop_timeout or seconds
     end
     add_fences(list, spec)
     probe_list.fill(list, spec)
@@ -124,7 +146,8 @@ function assembly.complete(spec, host)
     spec.resources = { required = list.services, table.unpack(list) }
     spec.judged = list.judged
     spec.own = list.own
-    spec.needed, spec.custom = list.shared_requirements, probe_list.find_custom(list)
+    spec.needed = list.shared_requirements
+    spec.custom = probe_list.find_custom(list)
     spec.checks[#spec.checks + 1] = node_hooks.make_check(set)
     return list
 end

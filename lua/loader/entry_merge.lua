@@ -55,7 +55,11 @@ function PARTS.remediation.combine(source, own, old)
         conditions.check_guard(source, own, "when", own.when)
     end
     local fields = source.copy(own.spec or own)
-    local only_if = conditions.merge(source, own.builtin and own.only_if or old.only_if, fields)
+    local inherited_conditions = old.only_if
+    if own.builtin and own.only_if then
+        inherited_conditions = own.only_if
+    end
+    local only_if = conditions.merge(source, inherited_conditions, fields)
     tables.fill(fields, old.spec or old)
     local builtin = own.builtin or old.builtin
     if own.run or not builtin then
@@ -138,7 +142,7 @@ local function insert_new(key, entries, inherited, new)
     table.insert(entries, at or #entries + 1, new)
 end
 
--- Completes a list that states the whole order. Raises an error if it is silent about an entry of the base.
+-- Completes a list that states the whole order. Raises an error if the policy omits an entry of the base.
 local function complete_order(source, key, own, listed, inherited, repeated)
     local missing = {}
     for i, old in ipairs(inherited) do
@@ -158,7 +162,8 @@ local function complete_order(source, key, own, listed, inherited, repeated)
 end
 
 local function merge_listed(source, key, own, inherited)
-    local listed, repeated = copy_listed(source, key, own, {}), nil
+    local listed = copy_listed(source, key, own, {})
+    local repeated -- the first entry of the base that the list has too
     name_listed(listed)
     for i, entry in ipairs(listed) do
         local old = entry_merge.find(inherited, entry.name)

@@ -37,7 +37,10 @@ local function make_view(target, name)
             core.raise_here(("%s has no '%s'; there are: %s")
                 :format(name, key, table.concat(tables.list_keys(target), ", ")))
         end
-        return type(value) == "table" and not getmetatable(value) and make_view(value, tostring(key)) or value
+        if type(value) == "table" and not getmetatable(value) then
+            return make_view(value, tostring(key))
+        end
+        return value
     end
     views[target] = views[target] or setmetatable({}, {
         __index = read, __metatable = "read-only",
@@ -59,7 +62,10 @@ local function make_settings_view()
             core.raise_here(("set has no '%s'; there are: %s")
                 :format(name, table.concat(tables.list_keys(setting_values.rules), ", ")))
         end
-        return type(value) == "table" and setmetatable(tables.join(value), {}) or value
+        if type(value) == "table" then
+            return setmetatable(tables.join(value), {}) -- A copy; its metatable keeps make_view from wrapping it.
+        end
+        return value
     end }), "set")
 end
 
@@ -82,27 +88,41 @@ end
 
 -- Modules and bases --------------------------------------------------------------------------------------------
 
--- Runs a file. Returns true and its result, or nothing if there is no such file.
+-- Runs a file. Returns true and its result, or false if there is no such file.
 local function run_file(name)
     local chunk, text = core.load(name, make_environment())
-    if chunk then
-        local is_shipped = name and name:find "^policies/"
-        if not is_shipped then
-            guard_syntax.check(core.where(chunk):gsub(":%d+$", ""), text)
-        end
-        local outer = running
-        running, sources[#sources + 1], setting_values.depth = text, text, setting_values.depth + 1
-        local result = chunk()
-        running, setting_values.depth = outer, setting_values.depth - 1
-        return true, result
+    if not chunk then
+        return false
     end
+    local is_shipped = name and name:find "^policies/"
+    if not is_shipped then
+        guard_syntax.check(core.where(chunk):gsub(":%d+$", ""), text)
+    end
+    table.insert(sources, text)
+    local outer = running
+    running = text
+    setting_values.depth = setting_values.depth + 1
+    local result = chunk()
+    setting_values.depth = setting_values.depth - 1
+    running = outer
+    return true, result
 end
 
 -- Returns the directories of the policy file and of the configuration.
 local function list_directories()
+    local of_policy = core.site.policy_file:match "^.*/" or ""
     local element = group.resources[1] or group.fences[1]
-    local configured = element and (element.where:match "^.*/" or "")
-    return { core.site.policy_file:match "^.*/" or "", configured, configured and configured:match "^(.*)conf%.d/$" }
+    if not element then
+        return { of_policy }
+    end
+    local of_group = element.where:match "^.*/" or ""
+    local above_conf_d = of_group:match "^(.*)conf%.d/$"
+    return { of_policy, of_group, above_conf_d }
+end
+
+-- Returns true for a policy that must run again, because the default of a setting has changed since it ran.
+local function is_outdated(entry)
+    return running and entry.version ~= setting_values.version and policy_merge.get(entry.result)
 end
 
 --- Returns a public module, a shipped policy, or the result of NAME.lua beside the policy or the configuration.
@@ -115,15 +135,21 @@ function policy_loader.find_module(name)
     local entry = loaded[name]
     if entry and entry.result == nil then
         core.raise_here(('require: module "%s" requires itself'):format(name))
-    elseif entry and not (running and entry.version ~= setting_values.version and policy_merge.get(entry.result)) then
-        return entry.result -- A policy is run again if the default of a setting has changed since.
+    elseif entry and not is_outdated(entry) then
+        return entry.result
     end
-    loaded[name] = running and {}
+    if running then
+        loaded[name] = {} -- An entry without a result marks a file that is running.
+    end
     for _, directory in ipairs(list_directories()) do
-        local found, result = run_file((SHIPPED[name] and "policies/" or "file:" .. directory) .. name .. ".lua")
+        local prefix = SHIPPED[name] and "policies/" or "file:" .. directory
+        local found, result = run_file(prefix .. name .. ".lua")
         if found then
-            loaded[name] = { result = result == nil or result, version = setting_values.version }
-            return loaded[name].result
+            if result == nil then
+                result = true
+            end
+            loaded[name] = { result = result, version = setting_values.version }
+            return result
         end
     end
     loaded[name] = nil
@@ -150,21 +176,30 @@ local function define_policy(fields)
     if not running then
         core.raise_here "policy { … } is allowed only while the policy is being loaded"
     end
-    local base = type(name) == "string" and name:find "^%a[%w_.-]*$"
-        and policy_loader.find_module((name:gsub("%.lua$", "")))
-    if name and not policy_merge.get(base or name) then
+    local base = name -- `extends` may also be a policy, or false.
+    if type(name) == "string" and name:find "^%a[%w_.-]*$" then
+        base = policy_loader.find_module((name:gsub("%.lua$", "")))
+    end
+    if name and not policy_merge.get(base) then
         core.refuse(spec, ("extends: there is no policy '%s'; there are: %s, and the files beside this one")
             :format(name, table.concat(tables.list_keys(SHIPPED), ", ")))
     end
-    return policy_merge.extend(core, spec, base or name, running)
+    return policy_merge.extend(core, spec, base, running)
 end
 
 local function define_builtins()
     for name, value in pairs(tables.merge(tables.merge({}, _G), guards)) do
-        builtins[name] = type(value) == "table" and name ~= "group" and make_view(value, name) or value
+        if type(value) == "table" and name ~= "group" then
+            builtins[name] = make_view(value, name)
+        else
+            builtins[name] = value
+        end
     end
-    builtins._G, builtins.parse_json, builtins.set = nil, nil, make_settings_view()
-    builtins.require, builtins.policy = core.keep_caller(require_module), core.keep_caller(define_policy)
+    builtins._G = nil
+    builtins.parse_json = nil
+    builtins.set = make_settings_view()
+    builtins.require = core.keep_caller(require_module)
+    builtins.policy = core.keep_caller(define_policy)
     builtins.address = setmetatable({}, { -- both a request and a module
         __metatable = "read-only",
         __call = core.keep_caller(function(_, fields) return address(fields) end),
@@ -185,15 +220,20 @@ end
 ---@param complete fun(spec: table): ResourceList  completes the merged policy
 ---@return table spec
 function policy_loader.load(primitives, complete)
-    core, guard_text.where, guard_text.lacks_return = primitives, primitives.where, primitives.lacks_return
+    core = primitives
+    guard_text.where = primitives.where
+    guard_text.lacks_return = primitives.lacks_return
     guard_text.reject_result = primitives.reject_result
     require "settings"
     setting_values.declare(setting_values.common, math.huge)
     define_builtins()
     running = ""
     local _, result = run_file()
-    local merged = policy_merge.get(result) or core.refuse(result, ("the file must return policy { … }, not a %s")
-        :format(type(result) == "table" and "plain table" or type(result)))
+    local merged = policy_merge.get(result)
+    if not merged then
+        local found = type(result) == "table" and "plain table" or type(result)
+        core.refuse(result, "the file must return policy { … }, not a " .. found)
+    end
     local ok, list = pcall(complete, merged.spec)
     if not ok and type(list) == "string" and not list:find "^[^:]+:%d+: " then
         core.refuse(merged.spec, list)

@@ -52,7 +52,7 @@ local merged_of = {} -- by the value that policy { … } has returned
 
 --- Returns the MergedPolicy for a result of policy { … }, or nil for any other value.
 function policy_merge.get(value)
-    return value ~= nil and merged_of[value] or nil
+    return merged_of[value]
 end
 
 -- A function may read a setting long after loading, so only the text can tell whether a policy uses it.
@@ -61,8 +61,10 @@ local function strip_comments(text)
 end
 
 local function mentions(text, owner, name)
-    return text:find("%f[%w_]" .. owner .. "%." .. name:gsub("%W", "%%%0") .. "%f[^%w_]")
-        or text:find("%f[%w_]" .. owner .. "%[") or text:find("pairs%([%w_.]*" .. owner .. "%)")
+    local by_name = "%f[%w_]" .. owner .. "%." .. name:gsub("%W", "%%%0") .. "%f[^%w_]"
+    local by_index = "%f[%w_]" .. owner .. "%["
+    local by_loop = "pairs%([%w_.]*" .. owner .. "%)"
+    return text:find(by_name) or text:find(by_index) or text:find(by_loop)
 end
 
 local function reads_setting(text, name)
@@ -203,8 +205,12 @@ function policy_merge.extend(core, spec, base_value, text)
         copy = function(fields) return core.make("policy", nil, fields) end,
         removes = function(name) return text:find("%f[%w_]" .. name:gsub("%W", "%%%0") .. "%s*=%s*false") ~= nil end,
     }
-    spec.health_at = spec.health and locate_key(core, spec, "health", text) or nil
-    spec.remediation_at = spec.remediation and locate_key(core, spec, "remediation", text) or nil
+    if spec.health then
+        spec.health_at = locate_key(core, spec, "health", text)
+    end
+    if spec.remediation then
+        spec.remediation_at = locate_key(core, spec, "remediation", text)
+    end
     for _, key in ipairs { "probes", "requires" } do
         spec[key] = merge_probes(source, spec, key, inherited[key] or {}, merged.removals)
     end
@@ -244,10 +250,16 @@ function policy_merge.reject_unused(core, merged, list, text)
     end
     local seen = {}
     for _, element in ipairs(core.site.attributes) do
-        local name, key = element.attributes.name, element.attributes.node .. " " .. element.attributes.name
-        if seen[key] or not strip_comments(text):find("[.\"']" .. name:gsub("%W", "%%%0") .. "%f[^%w_]") then
-            error(("%s: <attribute name=%q> has no effect, because %s: remove it"):format(element.where, name,
-                seen[key] and "the node has it twice" or "the policy never reads node.attributes." .. name), 0)
+        local name = element.attributes.name
+        local key = element.attributes.node .. " " .. name
+        local why
+        if seen[key] then
+            why = "the node has it twice"
+        elseif not strip_comments(text):find("[.\"']" .. name:gsub("%W", "%%%0") .. "%f[^%w_]") then
+            why = "the policy never reads node.attributes." .. name
+        end
+        if why then
+            error(("%s: <attribute name=%q> has no effect, because %s: remove it"):format(element.where, name, why), 0)
         end
         seen[key] = true
     end

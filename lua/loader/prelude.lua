@@ -74,14 +74,15 @@ function retry(spec)
     local attempts = spec.attempts or 3
     local pause = require("duration").to_seconds(spec.pause or 1, "retry: pause")
     for i = 1, attempts do
-        local broken = false
+        local is_bug = false
         local results = table.pack(xpcall(spec.run, function(why)
-            broken = not core.deliberate()
+            is_bug = not core.deliberate()
             return why
         end))
-        if not results[1] and broken then
+        local has_returned = results[1]
+        if not has_returned and is_bug then
             core.raise(results[2])
-        elseif not results[1] and i == attempts then
+        elseif not has_returned and i == attempts then
             error(results[2], 0)
         end
         local value = results[2]
@@ -89,7 +90,7 @@ function retry(spec)
         local is_failed_request = type(value) == "table" and value.ok == false
         local failed = value == false or is_unknown or is_failed_request
         local is_final = not failed or i == attempts
-        if results[1] and is_final then
+        if has_returned and is_final then
             return table.unpack(results, 2, results.n)
         end
         sleep(pause)

@@ -81,7 +81,7 @@ local function build_exec_request(p, node)
     return build_command_request(p, node, p.command)
 end
 
-local several = #group.addresses > 1
+local has_several_addresses = #group.addresses > 1
 
 local function run_address_probe(p, node)
     return floating_ip.has_addresses(node, p.interface)
@@ -93,7 +93,7 @@ local function build_address_request(p, node)
     if not (has_address and has_interface) then
         error("probe.address needs a floating address and its interface, as options or in the configuration", 0)
     end
-    if several and not p.address then
+    if has_several_addresses and not p.address then
         return nil -- run_address_probe makes a request for each floating address
     end
     return {
@@ -224,7 +224,6 @@ end
 --   run        (probe, node) → true, false or nil, a detail, a value. May wait
 --   script     `run` calls the policy's own code, which may keep state
 --   patient    a service that has accepted the connection may answer late
---   command    the probe runs a command, so it can't keep an idle connection open to detect a crash
 --   warning    an exit code that is only a warning. A full share, for example, is full for all nodes
 --   frequent   the probe runs ten times a second by default
 --   role       what the probe means to the runtime and the engine; see enum group_probe_role

@@ -1,4 +1,4 @@
---- Collects the probes of a policy from their two homes: the resources, and the nodes (`probes` and `requires`).
+--- Collects the probes of a policy from its resources, and from its keys for the nodes (`probes` and `requires`).
 
 local probe_makers = require "probes"
 local remote       = require "remote"
@@ -67,9 +67,10 @@ end
 
 local function make_command_probe(r, set)
     local fields = { query = r.sim_name .. ".works", timeout = set.check_timeout }
+    local has_own_test = r.expect or r.probes
     if r.check then
         fields.command = remote.command_line(r.check)
-    elseif r.port == MYSQL_PORT and not (r.expect or r.probes or on_windows) then
+    elseif r.port == MYSQL_PORT and not has_own_test and not on_windows then
         fields.command = remote.shell(MYSQL, set.check_timeout * 0.8)
         fields.every = set.check_timeout
     else
@@ -280,9 +281,9 @@ local function add_requirement_probes(list, requires, set)
 end
 
 local function add_node_probes(list, probes, set)
-    local has_home = tables.merge({}, list.probes)
+    local existing = tables.merge({}, list.probes)
     for name, p in pairs(probes) do
-        if has_home[name] then
+        if existing[name] then
             if p and not is_node_probe(p) then
                 error(("the probe %s is also a requirement: keep one of the two"):format(name), 0)
             end

@@ -24,8 +24,11 @@ local function find_client_probe(list)
     local found
     for _, name in ipairs(list.own) do
         local p = list.probes[name]
-        if p.port and not p.host and (not found or p.kind == "smtp" and found.kind ~= "smtp") then
-            found = p
+        if p.port and not p.host then
+            if p.kind == "smtp" then
+                return p
+            end
+            found = found or p
         end
     end
     return found
@@ -63,16 +66,29 @@ function probes.uplink(fields, list)
 end
 
 function probes.gateway(fields, list)
-    return group.gateway and isolation.gateway_probe { every = on_windows and 10 or get_slow_interval(list),
-        timeout = fields.timeout or on_windows and 5 or 3 }
+    if not group.gateway then
+        return nil
+    elseif on_windows then
+        return isolation.gateway_probe { every = 10, timeout = fields.timeout or 5 }
+    end
+    return isolation.gateway_probe { every = get_slow_interval(list), timeout = fields.timeout or 3 }
 end
 
 -- Needs a fence, and a gateway or ping host, which tell a lost link from a dead server. A group with self-fencing
 -- always gets the probe, because that fence is slow and can be cancelled.
 function probes.heartbeat(fields, list)
-    local every = (group.gateway or #group.ping_hosts > 0) and (fields.every or list.settings.heartbeat) or 0
-    fields.every = every == 0 and list.self_fence and math.max(list.self_fence.seconds / 20, 0.5) or every
-    return list.has_fence and fields.every > 0 and probe.ping { fall = list.settings.fall, on = "active" } or nil
+    local every = 0
+    if group.gateway or #group.ping_hosts > 0 then
+        every = fields.every or list.settings.heartbeat or 0
+    end
+    if every == 0 and list.self_fence then
+        every = math.max(list.self_fence.seconds / 20, 0.5)
+    end
+    fields.every = every
+    if list.has_fence and every > 0 then
+        return probe.ping { fall = list.settings.fall, on = "active" }
+    end
+    return nil
 end
 
 -- The service may be healthy while another machine answers for its address.
@@ -83,10 +99,13 @@ function probes.announce(_, list)
     local model, every = find_client_probe(list), get_slow_interval(list)
     floating_ip.add_address_probes(list.probes,
         { every = every, timeout = list.settings.timeout, port = model and model.port })
-    return floating_ip.announce_probe { every = model and model.via == "floating" and 5 or every }
+    if model and model.via == "floating" then
+        every = 5
+    end
+    return floating_ip.announce_probe { every = every }
 end
 
--- The same for the addresses of an NLB cluster.
+-- Like probes.announce, for the addresses of an NLB cluster.
 function probes.neighbour(fields, list)
     local nlb, set = require "nlb", list.settings
     floating_ip.add_address_probes(list.probes,
@@ -105,7 +124,9 @@ function probes.clients(_, list)
         return nil
     end
     local fields = tables.merge({}, model)
-    fields.via, fields.on, fields.every = "floating", "active", get_slow_interval(list)
+    fields.via = "floating"
+    fields.on = "active"
+    fields.every = get_slow_interval(list)
     fields.tripwire, fields.fall, fields.rise = nil, nil, nil
     fields.recipient = nil -- This probe only tests the path to the service.
     if model.quiet_every then

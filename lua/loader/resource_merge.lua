@@ -15,6 +15,13 @@ local MODULES = { unit = "systemd", service = "windows", ["iis-pool"] = "iis", c
 local OPTIONS = { "port", "expect", "page", "shared_port", "check", "start_timeout", "stop_timeout", "start_hook",
     "before_start" }
 
+local function is_resource_or_list(item)
+    if type(item) ~= "table" then
+        return false
+    end
+    return resource.is_resource(item) or item[1] or next(item) == nil
+end
+
 local function flatten(items, into)
     if resource.is_resource(items) then
         into[#into + 1] = items
@@ -24,7 +31,7 @@ local function flatten(items, into)
     end
     tables.reject_gaps(items, "resources")
     for i, item in ipairs(items) do
-        if type(item) ~= "table" or not (resource.is_resource(item) or item[1] or next(item) == nil) then
+        if not is_resource_or_list(item) then
             error(("resources: item %d is a %s, not a resource; make it with systemd.unit { … } and the like")
                 :format(i, type(item)), 0)
         end
@@ -34,7 +41,15 @@ local function flatten(items, into)
 end
 
 local function identify(r)
-    return r.kind .. " " .. (r.kind == "unit" and r.unit or r.name):gsub("%.service$", "")
+    local name = r.kind == "unit" and r.unit or r.name
+    return r.kind .. " " .. name:gsub("%.service$", "")
+end
+
+local function is_same_command(a, b)
+    if type(a) ~= type(b) then
+        return false
+    end
+    return type(a) ~= "table" or serial.equal(a, b, {})
 end
 
 -- Gives `r` the options of the same resource `old`. Raises an error if an attribute of `element` would have no effect.
@@ -51,16 +66,21 @@ local function inherit(r, old, element)
             reject("the attribute " .. attribute)
         end
     end
-    for _, key in ipairs(element and r.kind ~= "unit" and { "start", "stop", "kill", "status" } or {}) do
-        if type(r[key]) ~= type(old[key]) or type(r[key]) == "table" and not serial.equal(r[key], old[key], {}) then
-            reject("this element")
+    if element and r.kind ~= "unit" then
+        for _, key in ipairs { "start", "stop", "kill", "status" } do
+            if not is_same_command(r[key], old[key]) then
+                reject("this element")
+            end
         end
     end
-    r.probes = old.probes and tables.merge(tables.merge({}, old.probes), r.probes or {}) or r.probes
+    if old.probes then
+        r.probes = tables.merge(tables.merge({}, old.probes), r.probes or {})
+    end
 end
 
 local function add_resources(list, added, elements)
-    local before, earlier = #list + 1, tables.to_set(list)
+    local before = #list + 1
+    local earlier = tables.to_set(list)
     for i = #added, 1, -1 do
         local r, identity = added[i], identify(added[i])
         local old, at = tables.find(list, function(other) return earlier[other] and identify(other) == identity end)
@@ -71,7 +91,9 @@ local function add_resources(list, added, elements)
                 :format(r.name, list[before].name, elements[old] and elements[old].where or "its base"), 0)
         else
             inherit(r, old, elements[old])
-            list[at], elements[r], before = r, elements[old], at
+            list[at] = r
+            elements[r] = elements[old]
+            before = at
         end
     end
 end
@@ -100,11 +122,13 @@ end
 ---@param find_module fun(name: string): any  loads a public module or the administrator's; nil if there is none
 ---@return Resource[]
 function resource_merge.build(layers, find_module)
-    local list, elements, flat, carries_addresses = {}, {}, {}, false
+    local list, elements, flat = {}, {}, {}
+    local carries_addresses = false -- true if a resource brings the addresses with it, as an NLB node does
     for i, items in ipairs(layers) do
         flat[i] = flatten(items, {})
-        carries_addresses = carries_addresses -- as an NLB node does
-            or tables.find(flat[i], function(r) return r.address and r.kind ~= "address" end)
+        if tables.find(flat[i], function(r) return r.address and r.kind ~= "address" end) then
+            carries_addresses = true
+        end
     end
     for _, element in ipairs(group.resources) do
         local name = MODULES[element.tag] or element.tag:gsub("%-", "_")
@@ -114,7 +138,8 @@ function resource_merge.build(layers, find_module)
                 .. "baton-resources(7)"):format(element.where, element.tag, name), 0)
         elseif element.tag ~= "address" or not carries_addresses then
             for _, r in ipairs(flatten(kind.from_xml(element), {})) do
-                list[#list + 1], elements[r] = r, element
+                table.insert(list, r)
+                elements[r] = element
             end
         end
     end

@@ -39,7 +39,9 @@ end
 -- Passes on the results of a guard inside another one, where the host can't check them.
 local function check_results(guard, ...)
     local holds, why, again = ...
-    if holds ~= nil and type(holds) ~= "boolean" or select("#", ...) == 0 and guard_text.lacks_return(guard) then
+    local has_wrong_type = holds ~= nil and type(holds) ~= "boolean"
+    local lacks_return = select("#", ...) == 0 and guard_text.lacks_return(guard)
+    if has_wrong_type or lacks_return then
         guard_text.reject_result(("%s: a guard must return true or false, not %s")
             :format(guard_text.where(guard), holds == nil and "nothing" or "a " .. type(holds)))
     end
@@ -57,6 +59,15 @@ local function format_health_reason(node)
     return ""
 end
 
+-- Returns the results of active_unhealthy_for(s) for a group without an active node. The first start has no delay.
+local function judge_unowned_group(group, s)
+    local left = s - (group.down_for or 0)
+    if s > 0 and group.epoch > 0 and left > 0 then
+        return false, ("nobody owns the group; waiting %s more"):format(seconds(left)), left
+    end
+    return true, "nobody owns the group"
+end
+
 --- Returns a guard that is true if the active node has been unhealthy, or the group without one, for `s` seconds. A
 --- node that is shutting down or can't start the service is unhealthy. The guard is false while the health is unknown.
 --- An external alarm that requests a failover (see the setting `alerts`) makes it true at once.
@@ -67,9 +78,7 @@ function guards.active_unhealthy_for(s)
     return function(node, group)
         local active_node = group.active_node
         if active_node == nil then
-            local left = s > 0 and group.epoch > 0 and s - (group.down_for or 0) or 0
-            return left <= 0, "nobody owns the group" .. (left > 0 and "; waiting " .. seconds(left) .. " more" or ""),
-                left > 0 and left or nil
+            return judge_unowned_group(group, s)
         end
         if active_node == node then
             return false, node.name .. " owns the group itself"
@@ -84,7 +93,8 @@ function guards.active_unhealthy_for(s)
         if active_node.healthy then
             return false, active_node.name .. " owns the group and is healthy"
         end
-        local unhealthy = math.max(active_node.health_for, group.down_for or 0) -- A failed restart resets no time.
+        -- A failed restart resets health_for, but must not begin the delay again.
+        local unhealthy = math.max(active_node.health_for, group.down_for or 0)
         if unhealthy >= s then
             return true, ("%s unhealthy for %s%s"):format(active_node.name, seconds(unhealthy),
                 format_health_reason(active_node))
@@ -173,9 +183,18 @@ function guards.all_clear()
         if node.requested_move ~= "failback" then
             return false, "the service moves back only by `baton failback`, or on an all-clear of the monitoring"
         end
-        return node.healthy == true, node.healthy and node.request_reason or ("%s is not healthy%s"):format(node.name,
-            format_health_reason(node))
+        if not node.healthy then
+            return false, ("%s is not healthy%s"):format(node.name, format_health_reason(node))
+        end
+        return true, node.request_reason
     end
+end
+
+local function join_reasons(first, second)
+    if first and second then
+        return first .. "; " .. second
+    end
+    return first or second
 end
 
 --- Returns a guard that is true if all guards are. Its reason is the first guard's, or those of all false guards.
@@ -184,22 +203,27 @@ end
 function guards.all(...)
     local list = validate_guards(...)
     return function(node, group)
-        local all, first, no, again, open = true, nil, nil, 0, false
+        local all_hold = true
+        local first_reason, objections
+        local longest_wait = 0 -- nil if a false guard does not change with time alone
         for i = 1, #list do
             local holds, why, s = check_results(list[i], list[i](node, group))
             if holds then
-                first = first or why
+                first_reason = first_reason or why
             else
-                all = false
-                no = no and why and no .. "; " .. why or no or why
-                open = open or s == nil
-                again = s and s > again and s or again
+                all_hold = false
+                objections = join_reasons(objections, why)
+                if s == nil then
+                    longest_wait = nil
+                elseif s and longest_wait and s > longest_wait then
+                    longest_wait = s
+                end
             end
         end
-        if all then
-            return true, first
+        if all_hold then
+            return true, first_reason
         end
-        return false, no, not open and again or nil
+        return false, objections, longest_wait
     end
 end
 
@@ -216,7 +240,9 @@ function guards.any(...)
                 yes[#yes + 1] = why or "the guard returned true"
             else
                 no[#no + 1] = why
-                again = s and math.min(s, again or s) or again
+                if s then
+                    again = math.min(s, again or s)
+                end
             end
         end
         if #yes > 0 then
@@ -305,7 +331,10 @@ function guards.within_hours(spec)
     if spec.utc_offset and not offset_hours then
         error('within_hours: utc_offset must be like "2h" or "-3h30m"', 0)
     end
-    local name = ("%s to %s%s"):format(spec.from, spec.to, days and " on " .. table.concat(spec.days, ", ") or "")
+    local name = ("%s to %s"):format(spec.from, spec.to)
+    if days then
+        name = name .. " on " .. table.concat(spec.days, ", ")
+    end
     return function()
         local time = guard_text.wall_by_minute()
         local offset = offset_hours and offset_hours * 3600 or local_time(time).utc_offset

@@ -14,8 +14,8 @@ local function describe_probe_problem(name, observed)
         return name .. " was not probed yet"
     elseif observed.last ~= observed.status then
         local lately = { ok = "passed", failed = "failed", unknown = "had no result" }
-        return ("%s needs more probe results: it %s %s"):format(name, lately[observed.last] or observed.last,
-            observed.run == 1 and "once" or observed.run .. " times")
+        local count = observed.run == 1 and "once" or observed.run .. " times"
+        return ("%s needs more probe results: it %s %s"):format(name, lately[observed.last] or observed.last, count)
     end
     local text = ("%s %s %d times"):format(name, status, observed.run)
     if observed.detail == "" then

@@ -29,8 +29,9 @@ end
 -- Rejects a relative path, which each program would resolve differently, and which as a prefix to rewrite would match
 -- in any text. Also rejects control characters, which XML can't represent.
 local function validate_absolute_path(name, value)
-    local whole = value:find "^/" or value:find "^%a:[\\/]" or value:find "^%a:$" or value:find "^\\\\[^\\]"
-    if not whole or value:find "[\0-\31]" then
+    local is_windows_path = value:find "^%a:[\\/]" or value:find "^%a:$" or value:find "^\\\\[^\\]"
+    local is_absolute = value:find "^/" or is_windows_path
+    if not is_absolute or value:find "[\0-\31]" then
         reject_value(name, value, "an absolute path, such as /srv/mail or D:\\Mail")
     end
     return value
@@ -74,7 +75,10 @@ local function validate_value(name, rule, value)
         reject_value(name, value, "a " .. rule.kind)
     end
     if rule.whole then
-        value = math.tointeger(value) or reject_value(name, value, "a whole number")
+        if not math.tointeger(value) then
+            reject_value(name, value, "a whole number")
+        end
+        value = math.tointeger(value)
     end
     if rule.least and value < rule.least then
         reject_value(name, value, "at least " .. rule.least)
@@ -84,8 +88,10 @@ local function validate_value(name, rule, value)
     end
     if rule.paths then
         return parse_paths(name, value)
+    elseif rule.path then
+        return validate_absolute_path(name, value)
     end
-    return rule.path and validate_absolute_path(name, value) or value
+    return value
 end
 
 local function get_default(rule)
@@ -112,7 +118,10 @@ end
 ---@param rules table<string, any>  as for settings.declare
 ---@param depth? number  default: that of the running file
 function setting_values.declare(rules, depth)
-    depth = depth or setting_values.depth or error("settings can be declared only while the policy is loaded", 3)
+    depth = depth or setting_values.depth
+    if not depth then
+        error("settings can be declared only while the policy is loaded", 3)
+    end
     for name, rule in pairs(rules) do
         if depth <= (declared_at[name] or math.huge) then
             rule = inherit_rule(name, rule)
@@ -127,7 +136,9 @@ function setting_values.declare(rules, depth)
             if declared_at[name] and value ~= setting_values.values[name] then
                 setting_values.version = setting_values.version + 1
             end
-            declared_at[name], setting_values.rules[name], setting_values.values[name] = depth, rule, value
+            declared_at[name] = depth
+            setting_values.rules[name] = rule
+            setting_values.values[name] = value
         end
     end
 end
@@ -136,9 +147,12 @@ end
 ---@param name string
 ---@param why? string  default: there is no such setting
 function setting_values.reject(name, why)
+    if why then
+        raise_setting_error(name, why, name)
+    end
     local names = tables.list_keys(setting_values.rules)
-    raise_setting_error(name, why or "this policy has no such setting", name, not why and names or nil,
-        not why and "; there are: " .. table.concat(names, ", ") or nil)
+    raise_setting_error(name, "this policy has no such setting", name, names,
+        "; there are: " .. table.concat(names, ", "))
 end
 
 return setting_values

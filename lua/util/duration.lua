@@ -12,7 +12,8 @@ local function sum_parts(text)
         if not UNIT_MS[unit] or not tonumber(digits) or digits:find "%.$" then
             return nil
         end
-        ms, text = ms + tonumber(digits) * 1.0 * UNIT_MS[unit], rest
+        ms = ms + tonumber(digits) * 1.0 * UNIT_MS[unit]
+        text = rest
     until text == ""
     return math.floor(ms + 0.5)
 end
@@ -30,7 +31,10 @@ function duration.parse(value, unit)
     if not ms then
         return nil
     end
-    local count = (sign == "-" and -ms or ms) / UNIT_MS[unit or "s"]
+    if sign == "-" then
+        ms = -ms
+    end
+    local count = ms / UNIT_MS[unit or "s"]
     return math.tointeger(count) or count
 end
 

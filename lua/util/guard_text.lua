@@ -26,16 +26,25 @@ end
 
 --- Returns a guard, or an argument of one, as text: `all(active_unhealthy_for(6), function at shop.lua:4)`.
 function guard_text.format(value)
-    local call, items = calls[value], {}
-    if not call and type(value) == "function" then
+    local call = calls[value]
+    local items = {}
+    if call then
+        for i, argument in ipairs(call) do
+            items[i] = guard_text.format(argument)
+        end
+        return ("%s(%s)"):format(call.name, table.concat(items, ", "))
+    elseif type(value) == "table" then
+        for key, item in pairs(value) do
+            local prefix = type(key) == "string" and key .. " = " or ""
+            table.insert(items, prefix .. guard_text.format(item))
+        end
+        return ("{ %s }"):format(table.concat(items, ", "))
+    elseif type(value) == "function" then
         return "function at " .. guard_text.where(value):match "[^/]*$"
-    elseif not call and type(value) ~= "table" then
-        return type(value) == "string" and ("%q"):format(value) or tostring(value)
+    elseif type(value) == "string" then
+        return ("%q"):format(value)
     end
-    for key, item in (call and ipairs or pairs)(call or value) do
-        items[#items + 1] = (type(key) == "string" and key .. " = " or "") .. guard_text.format(item)
-    end
-    return (call and call.name .. "(%s)" or "{ %s }"):format(table.concat(items, ", "))
+    return tostring(value)
 end
 
 --- Returns how a guard was made, as { name = "all", ARGUMENT… }. The table is empty for any other value.
@@ -55,12 +64,19 @@ end
 
 --- Returns true if the guard is certain to become true while the service is down.
 function guard_text.only_waits(guard)
-    local call, waiting = calls[guard] or {}, 0
+    local call = guard_text.get_call(guard)
+    local waiting = 0
     for _, argument in ipairs(call) do
-        waiting = waiting + (guard_text.only_waits(argument) and 1 or 0)
+        if guard_text.only_waits(argument) then
+            waiting = waiting + 1
+        end
+    end
+    if call.name == "any" then
+        return waiting > 0
+    elseif call.name == "all" then
+        return waiting == #call
     end
     return call.name == "active_unhealthy_for" or call.name == "service_down_for" or call.name == "witness_delay"
-        or call.name == "any" and waiting > 0 or call.name == "all" and waiting == #call
 end
 
 --- Ends the recording. A policy may make guards each time that it runs.

@@ -12,9 +12,33 @@ local function split_paragraphs(text)
     local parts, from = {}, 1
     repeat
         local _, to = text:find("\n\n", from, true)
-        parts[#parts + 1], from = text:sub(from, to), (to or #text) + 1
+        to = to or #text
+        table.insert(parts, text:sub(from, to))
+        from = to + 1
     until from > #text
     return parts
+end
+
+local function replace_function(value)
+    return type(value) == "function" and serial.FUNCTION or value
+end
+
+-- Returns the tag of a value's item. For a table or a concatenation, also returns the values that it consists of.
+local function split_value(value)
+    if type(value) == "table" then
+        local parts = {}
+        for key, field in pairs(value) do
+            parts[#parts + 1] = key
+            parts[#parts + 1] = field
+        end
+        return "t", parts
+    elseif type(value) == "string" then
+        local paragraphs = split_paragraphs(value)
+        if #paragraphs > 1 then
+            return "c", paragraphs
+        end
+    end
+    return type(value):sub(1, 1)
 end
 
 --- Encodes a value as text.
@@ -23,24 +47,23 @@ end
 function serial.encode(root)
     local items, numbers = {}, {}
     local function encode_value(value)
-        value = type(value) == "function" and serial.FUNCTION or type(value) == "userdata" and tostring(value) or value
+        value = replace_function(value)
+        if type(value) == "userdata" then
+            value = tostring(value)
+        end
         if numbers[value] then
             return numbers[value]
         end
-        local tag, parts = type(value):sub(1, 1), {}
-        if tag == "t" then
-            for key, field in pairs(value) do
-                table.move({ key, field }, 1, 2, #parts + 1, parts)
+        local tag, parts = split_value(value)
+        local body
+        if parts then
+            for i = 1, #parts do
+                parts[i] = encode_value(parts[i])
             end
-        elseif tag == "s" then
-            parts = split_paragraphs(value)
-            tag = #parts > 1 and "c" or tag
+            body = table.concat(parts, " ")
+        else
+            body = tostring(value)
         end
-        local is_list = tag == "t" or tag == "c"
-        for i = 1, is_list and #parts or 0 do
-            parts[i] = encode_value(parts[i])
-        end
-        local body = is_list and table.concat(parts, " ") or tostring(value)
         items[#items + 1] = tag .. #body .. ":" .. body
         numbers[value] = #items
         return #items
@@ -80,7 +103,8 @@ function serial.decode(text)
     local values, at = {}, 1
     while at <= #text do
         local tag, length, from = text:match("^(%l)(%d+):()", at)
-        at = assert(READERS[tag], "a serialized item is damaged") and from + tonumber(length)
+        assert(READERS[tag], "a serialized item is damaged")
+        at = from + tonumber(length)
         assert(at <= #text + 1, "the serialized text is truncated")
         values[#values + 1] = READERS[tag](text:sub(from, at - 1), values)
     end
@@ -94,7 +118,7 @@ end
 ---@return boolean
 function serial.equal(a, b, ignored)
     if type(a) ~= "table" or type(b) ~= "table" then
-        return (type(a) == "function" and serial.FUNCTION or a) == (type(b) == "function" and serial.FUNCTION or b)
+        return replace_function(a) == replace_function(b)
     end
     for key, value in pairs(a) do
         if not (ignored[key] or serial.equal(value, b[key], ignored)) then

@@ -5,7 +5,9 @@ local moves = default.transitions
 local is_move_due = any(moves.failover.when, moves.last_resort.when, moves.failback.when)
 
 local function ask(node)
-    return is_move_due(node, group) and http { url = "https://ops.example.org/may-move?to=" .. node.name } or nil
+    if is_move_due(node, group) then
+        return http { url = "https://ops.example.org/may-move?to=" .. node.name }
+    end
 end
 
 return policy {

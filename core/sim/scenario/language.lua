@@ -27,7 +27,9 @@ end
 local function get_sorted_keys(list)
     local names = {}
     for name in pairs(list) do
-        names[#names + 1] = type(name) == "string" and name or nil
+        if type(name) == "string" then
+            table.insert(names, name)
+        end
     end
     table.sort(names)
     return names
@@ -36,8 +38,19 @@ end
 -- Returns the zero-based index of `name` in `list`, as C needs it, or nil.
 local function find_index(list, name)
     for i, each in ipairs(list) do
-        if each == name then return i - 1 end
+        if each == name then
+            return i - 1
+        end
     end
+end
+
+-- Like find_index, but raises an error that lists the choices. `what` is the kind of name.
+local function parse_choice(list, name, what)
+    local index = find_index(list, name)
+    if not index then
+        fail_unknown_name(what, name, list)
+    end
+    return index
 end
 
 local function format_seconds(ms)
@@ -50,7 +63,9 @@ local items = {} -- Maps each handle (an empty table) returned to the scenario f
 
 local function new_scenario_item(kind, fields)
     local handle = {}
-    fields.is, fields.line, items[handle] = kind, host.line(), fields
+    fields.is = kind
+    fields.line = host.line()
+    items[handle] = fields
     return handle
 end
 
@@ -64,14 +79,17 @@ end
 
 local function check_args(fn, least, most, ...)
     local n = select("#", ...)
-    local bound = n > most and most or least
-    if n > 0 and most == 0 then
+    if n >= least and n <= most then
+        return ...
+    elseif most == 0 then
         fail("%s takes no argument: write %s()", fn, fn)
-    elseif n < least or n > most then
-        fail("%s takes %s %d argument%s, not %d", fn,
-            least == most and "exactly" or n > most and "at most" or "at least", bound, bound == 1 and "" or "s", n)
     end
-    return ...
+    local bound = n > most and most or least
+    local relation = n > most and "at most" or "at least"
+    if least == most then
+        relation = "exactly"
+    end
+    fail("%s takes %s %d argument%s, not %d", fn, relation, bound, bound == 1 and "" or "s", n)
 end
 
 local function check_string(value, fn, what, size)
@@ -93,7 +111,11 @@ local function check_number(value, fn, least, most)
 end
 
 local function check_integer(value, fn, least)
-    return math.tointeger(check_number(value, fn, least, TIMES_MAX)) or fail("%s: %s is not a whole number", fn, value)
+    local integer = math.tointeger(check_number(value, fn, least, TIMES_MAX))
+    if not integer then
+        fail("%s: %s is not a whole number", fn, value)
+    end
+    return integer
 end
 
 local function convert_to_ms(value)
@@ -133,8 +155,7 @@ local function parse_time(value, fn)
 end
 
 local function parse_node(value, fn)
-    return find_index(host.nodes, check_string(value, fn, "a node", host.name_size))
-        or fail_unknown_name("node", value, host.nodes)
+    return parse_choice(host.nodes, check_string(value, fn, "a node", host.name_size), "node")
 end
 
 -- Checks that `value` is nil or a table with no keys other than `keys`. Returns a table.
@@ -143,16 +164,22 @@ local function check_options(value, fn, keys)
         fail("%s: the options must be a table { … }, not a %s", fn, get_type_name(value))
     end
     for key in pairs(value or {}) do
-        if type(key) ~= "string" then fail("%s: each option needs a name, as in %s = …", fn, keys[1]) end
+        if type(key) ~= "string" then
+            fail("%s: each option needs a name, as in %s = …", fn, keys[1])
+        end
     end
     for _, key in ipairs(get_sorted_keys(value or {})) do
-        if not find_index(keys, key) then fail("%s has no option '%s'; it has: %s", fn, key, concat(keys, ", ")) end
+        if not find_index(keys, key) then
+            fail("%s has no option '%s'; it has: %s", fn, key, concat(keys, ", "))
+        end
     end
     return value or {}
 end
 
 local function parse_optional(read, value, ...)
-    if value ~= nil then return read(value, ...) end
+    if value ~= nil then
+        return read(value, ...)
+    end
 end
 
 local api = {}
@@ -164,16 +191,21 @@ local controllers = host.shared and 2 or 1 -- Number of controllers in this run.
 
 -- Returns the index of a simulated host. Accepts any node, and the first `others` hosts that are not nodes.
 local function parse_host_name(value, fn, others)
-    local what, choices = others > CONTROLLERS and "place" or "node", {}
+    local what = others > CONTROLLERS and "place" or "node"
+    local choices = {}
     check_string(value, fn, "a " .. what, host.name_size)
     for i = 1, others do
         if i <= controllers or i > CONTROLLERS then
-            if host.places[i] == value then return i - 1 end
+            if host.places[i] == value then
+                return i - 1
+            end
             choices[#choices + 1] = host.places[i]
         end
     end
     local found = find_index(host.nodes, value)
-    if found then return FIRST_NODE + found end
+    if found then
+        return FIRST_NODE + found
+    end
     fail_unknown_name(what, value, table.move(host.nodes, 1, #host.nodes, #choices + 1, choices))
 end
 
@@ -182,7 +214,11 @@ local function set_fault_magnitude(fault, row, value)
         value = convert_duration(value, row.name)
     end
     check_number(value, row.name, row.least, row.most)
-    if row.in_ms then fault.ms = convert_to_ms(value) else fault.value = value end
+    if row.in_ms then
+        fault.ms = convert_to_ms(value)
+    else
+        fault.value = value
+    end
     return fault
 end
 
@@ -250,9 +286,12 @@ local shapes = {
 local function new_action(kind, fields)
     fields.kind = find_index({ "fault", "kill", "start", "command", "alert", "reload", "join", "stub", "assume" },
         kind)
-    fields.at, fields.node, fields.restart_ms = fields.at or NOBODY, fields.node or NOBODY, fields.restart_ms or -1
+    fields.at = fields.at or NOBODY
+    fields.node = fields.node or NOBODY
+    fields.restart_ms = fields.restart_ms or -1
     fields.fault = fields.fault or {}
-    fields.fault.place, fields.fault.other = fields.fault.place or NOWHERE, fields.fault.other or NOWHERE
+    fields.fault.place = fields.fault.place or NOWHERE
+    fields.fault.other = fields.fault.other or NOWHERE
     return new_scenario_item("action", fields)
 end
 
@@ -307,7 +346,9 @@ end
 local function define_answer(fn, kind, code_key, usual_code)
     api[fn] = function(...)
         local part, out, given = check_args(fn, 2, 3, ...)
-        if not is_scalar(out) then fail("%s: the answer must be a string, not a %s", fn, get_type_name(out)) end
+        if not is_scalar(out) then
+            fail("%s: the answer must be a string, not a %s", fn, get_type_name(out))
+        end
         given = check_options(given, fn, { "on", code_key })
         return new_action("stub", { answer = { kind = kind, out = tostring(out),
             match = check_string(part, fn, "the first argument", host.text_size),
@@ -326,7 +367,7 @@ local function parse_daemon_args(fn, most, ...)
     if host.shared and type((...)) == "string" then
         local name, given = check_args(fn, 1, 1 + most, ...)
         local both = table.move(host.places, 1, CONTROLLERS, 1, {})
-        return find_index(both, name) or fail_unknown_name("controller", name, both), given
+        return parse_choice(both, name, "controller"), given
     end
     return host.shared and CONTROLLER or NOBODY, (check_args(fn, 0, most, ...))
 end
@@ -335,24 +376,36 @@ local EDITS = { "commands", "names" }
 
 -- Adds the options for a configuration edit, `edit` and `set`, to the fields of a scenario action.
 local function add_edit_options(fields, given, fn)
-    local edit, lines = parse_optional(check_string, given.edit, fn, "edit", host.name_size), {}
-    fields.edit = edit and 1 + (find_index(EDITS, edit) or fail_unknown_name("edit", edit, EDITS))
-    if given.set ~= nil and (get_type_name(given.set) ~= "table" or #given.set > 0) then
+    local edit = parse_optional(check_string, given.edit, fn, "edit", host.name_size)
+    if edit then
+        fields.edit = 1 + parse_choice(EDITS, edit, "edit")
+    end
+    if given.set == nil then
+        return fields
+    elseif get_type_name(given.set) ~= "table" or #given.set > 0 then
         fail("%s: write set = { NAME = VALUE, … }", fn)
     end
-    for i, name in ipairs(get_sorted_keys(given.set or {})) do
+    local lines = {}
+    for i, name in ipairs(get_sorted_keys(given.set)) do
         local value = given.set[name]
-        lines[i] = is_scalar(value) and match(format("%s\n%s\n", name, value), "^[^\n\0]+\n[^\n\0]*\n$")
-            or fail("%s: %s must be a line of text, a number or a boolean", fn, name)
+        lines[i] = format("%s\n%s\n", name, value)
+        if not is_scalar(value) or not match(lines[i], "^[^\n\0]+\n[^\n\0]*\n$") then
+            fail("%s: %s must be a line of text, a number or a boolean", fn, name)
+        end
     end
-    fields.settings = lines[1] and check_string(concat(lines), fn, "set", host.settings_size)
+    if #lines > 0 then
+        fields.settings = check_string(concat(lines), fn, "set", host.settings_size)
+    end
     return fields
 end
 
 function api.reload(...)
     local at, given = NOBODY, ...
-    if type(given) == "string" then at, given = parse_daemon_args("reload", 1, ...)
-    else check_args("reload", 0, 1, ...) end
+    if type(given) == "string" then
+        at, given = parse_daemon_args("reload", 1, ...)
+    else
+        check_args("reload", 0, 1, ...)
+    end
     given = check_options(given, "reload", { "edit", "set" })
     return new_action("reload", add_edit_options({ at = at }, given, "reload"))
 end
@@ -363,7 +416,9 @@ function api.second_group(...)
         return new_action("join", { second = true, fault = { place = parse_host_name(what, "second_group", 0) } })
     end
     local fields = { second = true }
-    for key, value in pairs(items[what]) do fields[key] = value end
+    for key, value in pairs(items[what]) do
+        fields[key] = value
+    end
     return new_scenario_item("action", fields)
 end
 
@@ -372,7 +427,9 @@ function api.kill_daemon(...)
     given = check_options(given, "kill_daemon", { "restart", "records", "edit", "set" })
     local restart_ms = parse_optional(parse_time, given.restart, "restart")
     local records = parse_optional(check_string, given.records, "kill_daemon", "records", host.name_size) or "lost"
-    if records ~= "kept" and records ~= "lost" then fail_unknown_name("records value", records, { "kept", "lost" }) end
+    if records ~= "kept" and records ~= "lost" then
+        fail_unknown_name("records value", records, { "kept", "lost" })
+    end
     return new_action("kill", add_edit_options(
         { at = at, restart_ms = restart_ms, keep_records = records == "kept" }, given, "kill_daemon"))
 end
@@ -381,17 +438,27 @@ function api.start_daemon(...)
     return new_action("start", { at = (parse_daemon_args("start_daemon", 0, ...)) })
 end
 
+-- Returns the index of a node, or nil, and the options. `of_node`: the first argument is a node.
+local function parse_node_args(fn, of_node, ...)
+    if not of_node then
+        return nil, check_args(fn, 0, 1, ...)
+    end
+    local name, given = check_args(fn, 1, 2, ...)
+    return parse_node(name, fn), given
+end
+
 -- Defines an operator's command. `name` is as in group_command_name; `of_node`: the first argument is a node.
 local function define_operator_command(fn, name, of_node, keys)
     api[fn] = function(...)
-        local about, given = check_args(fn, of_node and 1 or 0, of_node and 2 or 1, ...)
-        if of_node then about = parse_node(about, fn) else about, given = nil, about end
+        local about, given = parse_node_args(fn, of_node, ...)
         given = check_options(given, fn, keys or { "reason" })
         local made = { command = find_index(host.commands, name), force = check_boolean(given.force, "force"),
             node = parse_optional(parse_node, given.to, "to") or about,
             ends_ms = parse_optional(parse_time, given.ends, "ends") or -1 }
         made.reason = parse_optional(check_string, given.reason, "reason", "the value", host.text_size)
-            or fn == "confirm_stopped" and "as the scenario says" or nil
+        if fn == "confirm_stopped" and not made.reason then
+            made.reason = "as the scenario says"
+        end
         return new_action("command", made)
     end
 end
@@ -413,8 +480,7 @@ define_operator_command("end_maintenance", "end of maintenance", true)
 local function make_alert_injector(fn, down)
     return function(...)
         local of_node = type((...)) == "string"
-        local about, given = check_args(fn, 0, of_node and 2 or 1, ...)
-        if of_node then about = parse_node(about, fn) else about, given = nil, about end
+        local about, given = parse_node_args(fn, of_node, ...)
         given = check_options(given, fn, { "name", "text", "since" })
         return new_action("alert", { down = down, node = about,
             name = parse_optional(check_string, given.name, fn, "name", host.name_size),
@@ -437,7 +503,9 @@ for i, row in ipairs { { "state_for", "node", "since_ms" }, { "health_for", "nod
     local fn = "assume." .. row[1]
     assume[row[1]] = function(...)
         local given, fields = { check_args(fn, #row - 1, #row - 1, ...) }, { assumption = i - 1 }
-        for k = 2, #row do fields[row[k]] = parse_field[row[k]](given[k - 1], fn) end
+        for k = 2, #row do
+            fields[row[k]] = parse_field[row[k]](given[k - 1], fn)
+        end
         return new_action("assume", fields)
     end
 end
@@ -456,14 +524,23 @@ local function new_expectation(kind, fields)
 end
 
 local function parse_time_range(given)
-    local at, from = parse_optional(parse_time, given.at, "at"), parse_optional(parse_time, given.from, "from")
-    local to, by = parse_optional(parse_time, given.to, "to"), parse_optional(parse_time, given.by, "by")
-    if to and by or at and (from or to or by) then
+    local at = parse_optional(parse_time, given.at, "at")
+    local from = parse_optional(parse_time, given.from, "from")
+    local to = parse_optional(parse_time, given.to, "to")
+    local by = parse_optional(parse_time, given.by, "by")
+    local last = to or by
+    local is_range = from or last
+    local has_two_ends = to and by
+    local has_two_forms = at and is_range
+    if has_two_ends or has_two_forms then
         fail("a time range must be exactly one of { from =, to = }, { from =, by = } and { at = }")
-    elseif from and (to or by or from) < from then
-        fail("%s = %s lies before from = %s", to and "to" or "by", format_seconds(to or by), format_seconds(from))
+    elseif from and last and last < from then
+        fail("%s = %s lies before from = %s", to and "to" or "by", format_seconds(last), format_seconds(from))
     end
-    return { from_ms = at or from or to and 0, to_ms = at or to, by_ms = by }
+    if to and not from then
+        from = 0
+    end
+    return { from_ms = at or from, to_ms = at or to, by_ms = by }
 end
 
 -- Returns a function expect.NAME(VALUE[, time range]). `read` stores VALUE in the expectation's fields.
@@ -500,12 +577,16 @@ expect.row = make_expectation_function("expect.row", "row",
 expect.blocked = make_expectation_function("expect.blocked", "blocked", function(fields, what, fn)
     check_string(what, fn, "the block reason", host.name_size)
     fields.blocked = what == "any" and -1 or find_index(host.blocked_reasons, what)
-        or fail_unknown_name("block reason", what, { concat(host.blocked_reasons, ", "), "any" })
+    if not fields.blocked then
+        fail_unknown_name("block reason", what, { concat(host.blocked_reasons, ", "), "any" })
+    end
 end)
 
 -- The texts of expect.logged { … } are stored as one string, with one text per line.
 expect.logged = make_expectation_function("expect.logged", "logged", function(fields, what, fn)
-    if get_type_name(what) ~= "table" then return set_expected_text(fields, what, fn) end
+    if get_type_name(what) ~= "table" then
+        return set_expected_text(fields, what, fn)
+    end
     for i = 1, #what do
         if type(what[i]) ~= "string" or not match(what[i], "^[^\n\0]+$") then
             fail("expect.logged: text %d of the list is not a line of text", i)
@@ -522,7 +603,9 @@ end)
 function expect.outage(...)
     local given = check_options(check_args("expect.outage", 1, 1, ...), "expect.outage", { "at_most", "from", "to" })
     local at_most_ms = parse_optional(parse_time, given.at_most, "at_most")
-        or fail("expect.outage needs a limit: expect.outage { at_most = SECONDS }")
+    if not at_most_ms then
+        fail("expect.outage needs a limit: expect.outage { at_most = SECONDS }")
+    end
     local fields = parse_time_range(given)
     fields.at_most_ms = at_most_ms
     return new_expectation("outage", fields)
@@ -534,9 +617,10 @@ function expect.moves(...)
     local exactly = parse_optional(check_integer, given.exactly, "exactly", 0)
     local least = parse_optional(check_integer, given.at_least, "at_least", 0)
     local most = parse_optional(check_integer, given.at_most, "at_most", 0)
-    if exactly and (least or most) then
+    local has_bound = least or most
+    if exactly and has_bound then
         fail("expect.moves: exactly can't be combined with at_least or at_most")
-    elseif not (exactly or least or most) then
+    elseif not exactly and not has_bound then
         fail("expect.moves needs a number: expect.moves { exactly = N }")
     end
     return new_expectation("moves", { least = exactly or least, most = exactly or most })
@@ -544,8 +628,7 @@ end
 
 function expect.never(...)
     local name = check_string(check_args("expect.never", 1, 1, ...), "expect.never", "the value", host.text_size)
-    return new_expectation("never",
-        { never = find_index(host.nevers, name) or fail_unknown_name("expect.never", name, host.nevers), text = name })
+    return new_expectation("never", { never = parse_choice(host.nevers, name, "expect.never"), text = name })
 end
 
 -- ---- at, step, set, running, ends ---------------------------------------------------------
@@ -563,9 +646,13 @@ function api.step(...)
 end
 
 function api.at(when, ...)
-    if select("#", ...) == 0 then fail("at(…) needs a time or a step, and at least one action") end
+    if select("#", ...) == 0 then
+        fail("at(…) needs a time or a step, and at least one action")
+    end
     local step, actions = items[when], table.pack(...)
-    step = step and step.is == "step" and step or { when = AT, at_ms = parse_time(when, "at") }
+    if not step or step.is ~= "step" then
+        step = { when = AT, at_ms = parse_time(when, "at") }
+    end
     for i = 1, actions.n do
         if (items[actions[i]] or {}).is ~= "action" then
             fail("at(…): its argument %d must be a fault or a command, not a %s", i + 1, get_type_name(actions[i]))
@@ -575,7 +662,10 @@ function api.at(when, ...)
 end
 
 local function check_list(value, form)
-    return get_type_name(value) == "table" and value or fail("%s takes a list, not a %s", form, get_type_name(value))
+    if get_type_name(value) ~= "table" then
+        fail("%s takes a list, not a %s", form, get_type_name(value))
+    end
+    return value
 end
 
 function api.set(...)
@@ -584,7 +674,9 @@ end
 
 function api.running(...)
     local names, nodes = check_list(check_args("running", 1, 1, ...), "running { NODE, … }"), {}
-    for i = 1, #names do nodes[i] = parse_node(names[i], "running") end
+    for i = 1, #names do
+        nodes[i] = parse_node(names[i], "running")
+    end
     return new_scenario_item("running", { nodes = nodes })
 end
 
@@ -644,11 +736,14 @@ function add_to_scenario.at(each)
             if #made.stubs == host.stubs_max then
                 fail_at_line(each.line, "a scenario has at most %d answers", host.stubs_max)
             end
-            items[handle].stub, made.stubs[#made.stubs + 1] = #made.stubs, items[handle].answer
+            items[handle].stub = #made.stubs
+            table.insert(made.stubs, items[handle].answer)
         end
         if items[handle].assumption then
-            made.present_ms = step.when == AT and (made.present_ms or step.at_ms) == step.at_ms and step.at_ms
-                or fail_at_line(each.line, "all assumptions must have the same time, in seconds")
+            made.present_ms = made.present_ms or step.at_ms
+            if step.when ~= AT or step.at_ms ~= made.present_ms then
+                fail_at_line(each.line, "all assumptions must have the same time, in seconds")
+            end
         end
         named_ms = math.max(named_ms, last_at.ms + math.max(items[handle].restart_ms, 0))
         table.insert(made.events, { line = each.line, when = step.when, at_ms = step.at_ms, step = step.step,
@@ -661,13 +756,17 @@ function add_to_scenario.expect(each)
     if #made.expects == host.expects_max then
         fail_at_line(each.line, "a scenario has at most %d expectations", host.expects_max)
     end
-    expected = last_ms > expected.ms and { ms = last_ms, line = each.line } or expected
+    if last_ms > expected.ms then
+        expected = { ms = last_ms, line = each.line }
+    end
     table.insert(made.expects, each)
 end
 
 function add_to_scenario.set(each)
     for name in pairs(each.values) do
-        if type(name) ~= "string" then fail_at_line(each.line, "set { NAME = VALUE, … } has a value without a name") end
+        if type(name) ~= "string" then
+            fail_at_line(each.line, "set { NAME = VALUE, … } has a value without a name")
+        end
     end
     for _, name in ipairs(get_sorted_keys(each.values)) do
         local value = each.values[name]
@@ -682,23 +781,31 @@ function add_to_scenario.set(each)
 end
 
 function add_to_scenario.running(each)
-    if made.running then fail_at_line(each.line, "running { … } is given twice") end
+    if made.running then
+        fail_at_line(each.line, "running { … } is given twice")
+    end
     made.running = each.nodes
 end
 
 function add_to_scenario.begins(each)
-    if made.begins then fail_at_line(each.line, "begins is given twice") end
+    if made.begins then
+        fail_at_line(each.line, "begins is given twice")
+    end
     made.begins = each
 end
 
 function add_to_scenario.ends(each)
-    if ends then fail_at_line(each.line, "ends(…) is given twice") end
+    if ends then
+        fail_at_line(each.line, "ends(…) is given twice")
+    end
     ends = each
 end
 
 local function add_scenario_items(parts, depth)
     local line = made.line
-    if depth > NESTED_MAX then fail_at_line(line, "lists are nested more than %d deep", NESTED_MAX) end
+    if depth > NESTED_MAX then
+        fail_at_line(line, "lists are nested more than %d deep", NESTED_MAX)
+    end
     for i = 1, #parts do
         local each = items[parts[i]]
         if each then
@@ -734,7 +841,9 @@ end
 
 function api.scenario(...)
     local name = check_string(check_args("scenario", 1, 1, ...), "scenario", "its name", host.text_size)
-    if made then fail("a file has one scenario: the other is on line %d", made.line) end
+    if made then
+        fail("a file has one scenario: the other is on line %d", made.line)
+    end
     local handle = new_scenario_item("scenario", { name = name, events = {}, expects = {}, sets = {}, stubs = {} })
     made = items[handle]
     return host.wrap(function(parts)
@@ -756,17 +865,24 @@ end
 
 local function copy_library(library, names)
     local kept = {}
-    for name in string.gmatch(names, "%w+") do kept[name] = library[name] end
+    for name in string.gmatch(names, "%w+") do
+        kept[name] = library[name]
+    end
     return kept
 end
 
 local function sandbox_tostring(value)
-    return (is_scalar(value) or value == nil) and tostring(value) or type(value)
+    if is_scalar(value) or value == nil then
+        return tostring(value)
+    end
+    return type(value)
 end
 
 -- Wraps `functions` and stores them in `into`. Reading an unknown name calls `on_unknown` with that name.
 local function export_functions(functions, into, on_unknown, call)
-    for name, fn in pairs(functions) do into[name] = host.wrap(fn) end
+    for name, fn in pairs(functions) do
+        into[name] = host.wrap(fn)
+    end
     return setmetatable(into, { __index = function(_, name) on_unknown(sandbox_tostring(name)) end, __call = call })
 end
 
@@ -779,13 +895,18 @@ getmetatable("").__index = env.string
 
 function env.string.format(form, ...)
     for i = 1, select("#", ...) do
-        if not is_scalar((select(i, ...))) then fail("string.format takes only strings, numbers and booleans") end
+        if not is_scalar((select(i, ...))) then
+            fail("string.format takes only strings, numbers and booleans")
+        end
     end
     if match(string.gsub(sandbox_tostring(form), "%%%%", ""), "%%[-+ #%d.]*p") then
         fail("string.format: %%p is not allowed in a scenario")
     end
     local good, result = pcall(format, form, ...)
-    return good and result or fail("%s", result)
+    if not good then
+        fail("%s", result)
+    end
+    return result
 end
 
 env.alert = export_functions(alerts, {}, function(name) fail_unknown_name("alert", name, { "down", "clear" }) end)
@@ -798,21 +919,30 @@ env.expect = export_functions(expect, {},
 export_functions(api, env, function(name)
     local others = { "alert", "assume", "expect" }
     for fn in pairs(api) do
-        others[#others + 1] = not find_index(fault_names, fn) and fn or nil
+        if not find_index(fault_names, fn) then
+            table.insert(others, fn)
+        end
     end
     table.sort(others)
-    if REMOVED[name] then fail("%s was removed: write %s", name, REMOVED[name]) end
+    if REMOVED[name] then
+        fail("%s was removed: write %s", name, REMOVED[name])
+    end
     fail_unknown_name("fault", name, { concat(fault_names, ", ") .. "; other functions: " .. concat(others, ", ") })
 end)
 
 -- Checks the value that the scenario file returned, and returns the scenario for read.c.
 local function check_scenario(result, last_line)
-    if not made or items[result] ~= made or not made.end_ms then
-        fail_at_line(last_line, "a scenario's file ends with `return scenario \"NAME\" { … }`, this one returns %s",
-            made and not made.end_ms and "a scenario name without its { … }" or result == nil and "nothing"
-            or "a " .. get_type_name(result))
+    local found
+    if made and not made.end_ms then
+        found = "a scenario name without its { … }"
+    elseif made and items[result] == made then
+        return made
+    elseif result == nil then
+        found = "nothing"
+    else
+        found = "a " .. get_type_name(result)
     end
-    return made
+    fail_at_line(last_line, "a scenario's file ends with `return scenario \"NAME\" { … }`, this one returns %s", found)
 end
 
 return env, check_scenario

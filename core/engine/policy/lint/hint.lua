@@ -3,45 +3,88 @@
 local text, source, file, call_line, edit_distance, globals, modules = ...
 
 local where, line, message, traceback = text:match "^([^\n]-):(%d+): ([^\n]*)(.*)"
-if not where or message:find "%(Lua: " then return end
+if not where or message:find "%(Lua: " then
+    return
+end
 line = tonumber(line)
 
--- Split the source into `lines`, with comments removed and every string literal replaced by "".
-local lines, parts, at, unescaped = {}, {}, 1, source:gsub("\\[^\n]", "")
-while at <= #unescaped do
-    local level = unescaped:match("^%-?%-?%[(=*)%[", at)
-    local quoted = level and unescaped:sub(at, select(2, unescaped:find("]" .. level .. "]", at, true)) or -1)
-        or unescaped:match("^%-%-[^\n]*", at) or unescaped:match('^"[^"\n]*"', at) or unescaped:match("^'[^'\n]*'", at)
-    local part = quoted or unescaped:match("^.[^\"'[-]*", at)
-    parts[#parts + 1] = quoted and (part:find "^%-" and "" or '""') .. part:gsub("[^\n]+", "") or part
-    at = at + #part
+-- Returns the comment or string literal that begins at position `at`, or nil.
+local function match_quoted(code, at)
+    local level = code:match("^%-?%-?%[(=*)%[", at)
+    if level then
+        local _, last = code:find("]" .. level .. "]", at, true)
+        return code:sub(at, last)
+    end
+    return code:match("^%-%-[^\n]*", at) or code:match('^"[^"\n]*"', at) or code:match("^'[^'\n]*'", at)
 end
-for code in table.concat(parts):gmatch "([^\n]*)\n?" do lines[#lines + 1] = code:sub(1, 300) end
+
+-- Returns the source with comments removed and every string literal replaced by "". All lines keep their numbers.
+local function strip_source()
+    local unescaped = source:gsub("\\[^\n]", "")
+    local parts = {}
+    local at = 1
+    while at <= #unescaped do
+        local part = match_quoted(unescaped, at)
+        if part then
+            local mark = part:find "^%-" and "" or '""'
+            table.insert(parts, mark .. part:gsub("[^\n]+", ""))
+        else
+            part = unescaped:match("^.[^\"'[-]*", at)
+            table.insert(parts, part)
+        end
+        at = at + #part
+    end
+    return table.concat(parts)
+end
+
+local lines = {}
+for code in strip_source():gmatch "([^\n]*)\n?" do
+    lines[#lines + 1] = code:sub(1, 300)
+end
 
 -- `rules` has pairs of a pattern and a cause. Returns the cause of the first match, with %1 … replaced by the captures.
 local function explain_by_patterns(subject, rules)
     for i = 1, #rules, 2 do
         local captures = { subject:match(rules[i]) }
-        if captures[1] then return (rules[i + 1]:gsub("%%(%d)", function(n) return captures[tonumber(n)] end)) end
+        if captures[1] then
+            return (rules[i + 1]:gsub("%%(%d)", function(n) return captures[tonumber(n)] end))
+        end
     end
+end
+
+local function has_swapped_letters(typed, word)
+    for i = 1, #typed do
+        local swapped = typed:sub(1, i - 1) .. typed:sub(i, i + 1):reverse() .. typed:sub(i + 2)
+        if swapped == word then
+            return true
+        end
+    end
+    return false
 end
 
 -- Returns "did you mean …?" if a word in `choices` is close to `name`. Two swapped letters count as one edit.
 local function suggest_similar_name(name, choices, edits_max)
-    local least, best, typed = 1 + (edits_max or 1 + #name // 4), nil, name:lower():sub(1, 64)
+    edits_max = edits_max or 1 + #name // 4
+    local typed = name:lower():sub(1, 64)
+    local least = edits_max + 1
+    local best
     for choice in choices:gmatch "[%w_-]+" do
         local distance = edit_distance(typed, choice:lower())
-        for i = 1, distance == 2 and #typed or 0 do
-            if typed:sub(1, i - 1) .. typed:sub(i, i + 1):reverse() .. typed:sub(i + 2) == choice then distance = 1 end
+        if distance == 2 and has_swapped_letters(typed, choice) then
+            distance = 1
         end
-        if distance < least and distance < #name and choice ~= name then least, best = distance, choice end
+        if distance < least and distance < #name and choice ~= name then
+            least, best = distance, choice
+        end
     end
     return best and ("did you mean %s?"):format(best)
 end
 
 local function join_sorted_keys(set)
     local names = {}
-    for name in pairs(set) do names[#names + 1] = name end
+    for name in pairs(set) do
+        names[#names + 1] = name
+    end
     table.sort(names)
     return table.concat(names, ", ")
 end
@@ -112,60 +155,128 @@ local PARSER_MESSAGES = { -- explanations of Lua parser errors, used if all brac
 local BLOCKS = { { "end", { ["function"] = true, ["if"] = true, ["do"] = true } }, { "}", { ["{"] = true } },
     { ")", { ["("] = true } } }
 
+-- Returns true if the indentation of the line `code` puts it outside the block that the line `opening` begins.
+local function is_outside_block(code, opening)
+    local indent, outer = code:find "%S", opening:find "%S"
+    if not indent then
+        return false
+    end
+    local closes = code:find "^%s*[})]" or code:find "^%s*e[nl][ds]" or code:find "^%s*then"
+    if closes then
+        return indent < outer
+    end
+    return indent <= outer
+end
+
 -- Returns an explanation and a line if the bracket or `end` in `closer` is unbalanced, located by indentation.
 local function check_bracket_balance(closer, openers)
-    local open, suspect = {}, nil
+    local open = {} -- the line numbers of the open blocks
+    local suspect
     for n, code in ipairs(lines) do
-        local indent, outer = code:find "%S", open[#open] and lines[open[#open]]:find "%S"
-        local closes = code:find "^%s*[})]" or code:find "^%s*e[nl][ds]" or code:find "^%s*then"
-        if indent and outer and indent < outer + (closes and 0 or 1) then suspect = suspect or open[#open] end
+        local innermost = open[#open]
+        if innermost and not suspect and is_outside_block(code, lines[innermost]) then
+            suspect = innermost
+        end
         for token in code:gmatch(closer == "end" and "[%w_]+" or "[{}()]") do
             if token == closer and not table.remove(open) then
                 return ("there is one %s too many, on this line or before; remove it"):format(closer), line
             end
-            open[#open + 1] = openers[token] and n or nil
+            if openers[token] then
+                table.insert(open, n)
+            end
         end
     end
-    return open[1] and ("a closing %s is missing for this line; add it"):format(closer), suspect or open[#open]
+    if #open == 0 then
+        return nil
+    end
+    return ("a closing %s is missing for this line; add it"):format(closer), suspect or open[#open]
 end
 
 local KEYWORDS = " and do else elseif end for function if in local not or return then while "
 
--- Explains a syntax error on a line that has another language's syntax, or a misspelt Lua keyword.
-local function find_syntax_mistake(code)
-    local cause, first = explain_by_patterns(code, FOREIGN_SYNTAX), code:match "^%s*(%a+) +[%w_]+ *=[^=]"
-    for word, after in code:gmatch "%f[%w_.:]([%a_][%w_]*)%s*()" do
-        local is_keyword, following = KEYWORDS:find(" " .. word:lower() .. " "), code:sub(after, after)
-        local is_suspect = is_keyword and word:find "%u" or not is_keyword and #word > (following == "(" and 3 or 2)
-            and not following:find "[=.,)]"
-        local suggestion = is_suspect and suggest_similar_name(word, KEYWORDS, 1)
-        cause = cause or suggestion and ("%s is not a Lua keyword; %s"):format(word, suggestion)
-        first = not (word == first and is_keyword) and first
-    end
-    return cause or first and ("%s does not declare a variable; write local"):format(first)
+local function is_keyword(word)
+    return KEYWORDS:find(" " .. word:lower() .. " ") ~= nil
 end
 
-local function explain_syntax_error()
-    local code, previous = lines[line] or "", line - 1
-    while previous > 1 and not (lines[previous] or ""):find "%S" do previous = previous - 1 end
-    -- Lua notices that something is missing only at the next token, which may begin a later line.
+-- Returns true if the word may be a misspelt keyword. `following` is the next character that is no blank.
+local function may_be_misspelt(word, following)
+    if is_keyword(word) then
+        return word:find "%u" ~= nil
+    end
+    local length_min = following == "(" and 4 or 3
+    return #word >= length_min and not following:find "[=.,)]"
+end
+
+-- Explains a syntax error on a line that has another language's syntax, or a misspelt Lua keyword.
+local function find_syntax_mistake(code)
+    local cause = explain_by_patterns(code, FOREIGN_SYNTAX)
+    if cause then
+        return cause
+    end
+    for word, after in code:gmatch "%f[%w_.:]([%a_][%w_]*)%s*()" do
+        local suggestion = may_be_misspelt(word, code:sub(after, after)) and suggest_similar_name(word, KEYWORDS, 1)
+        if suggestion then
+            return ("%s is not a Lua keyword; %s"):format(word, suggestion)
+        end
+    end
+    local first = code:match "^%s*(%a+) +[%w_]+ *=[^=]"
+    if first and not is_keyword(first) then
+        return ("%s does not declare a variable; write local"):format(first)
+    end
+end
+
+-- Lua notices that something is missing only at the next token. Returns the number of the previous line with code if
+-- that token begins its line, and otherwise nil.
+local function find_previous_line(code)
     local token = message:match "near '(.*)'$"
-    local before = token and previous > 0
-        and code:find(token:find "^[\"']" and '""' or token, 1, true) == code:find "%S"
-    if code:gsub('""', ""):find '"' then return "a closing quote is missing; end each string on this line", line end
-    local cause = not message:find "^unfinished" and not message:find "^invalid" and find_syntax_mistake(code)
-    if cause then return cause, line end
-    cause = find_syntax_mistake(lines[previous] or "")
-    if cause and before then return cause, previous end
+    if not token or line <= 1 then
+        return nil
+    end
+    if token:find "^[\"']" then
+        token = '""'
+    end
+    if code:find(token, 1, true) ~= code:find "%S" then
+        return nil
+    end
+    local previous = line - 1
+    while previous > 1 and not (lines[previous] or ""):find "%S" do
+        previous = previous - 1
+    end
+    return previous
+end
+
+-- Returns the cause, or nil, and its line.
+local function explain_syntax_error()
+    local code = lines[line] or ""
+    if code:gsub('""', ""):find '"' then
+        return "a closing quote is missing; end each string on this line", line
+    end
+    local is_in_string = message:find "^unfinished" or message:find "^invalid"
+    local cause = not is_in_string and find_syntax_mistake(code)
+    if cause then
+        return cause, line
+    end
+    local previous = find_previous_line(code)
+    cause = previous and find_syntax_mistake(lines[previous] or "")
+    if cause then
+        return cause, previous
+    end
+    local gap_line = previous or line -- where a missing token belongs
     cause = explain_by_patterns(message, SYNTAX_MESSAGES)
-    if cause then return cause, before and message:find "^'" and previous or line end
+    if cause then
+        local lacks_keyword = message:find "^'"
+        return cause, lacks_keyword and gap_line or line
+    end
     for _, block in ipairs(BLOCKS) do
         local unbalanced, n = check_bracket_balance(block[1], block[2])
-        if unbalanced and (lines[n] or ""):find "else%s+if" then return "else if needs its own end; write elseif", n end
-        if unbalanced then return unbalanced, n end
+        if unbalanced and (lines[n] or ""):find "else%s+if" then
+            return "else if needs its own end; write elseif", n
+        elseif unbalanced then
+            return unbalanced, n
+        end
     end
-    return explain_by_patterns(message, PARSER_MESSAGES),
-        before and (message:find "^'[})]'" or message:find "^syntax") and previous or line
+    local lacks_token = message:find "^'[})]'" or message:find "^syntax"
+    return explain_by_patterns(message, PARSER_MESSAGES), lacks_token and gap_line or line
 end
 
 -- Errors at run time -------------------------------------------------------------------------------------------------
@@ -210,13 +321,16 @@ local RUNTIME_MESSAGES = { -- explanations of Lua runtime errors; (NAME) stands 
 
 -- Returns the fields of the module or global table that the source calls `name`.
 local function get_module_fields(name)
-    local fields = modules[source:match("local " .. name .. " *= *require[ (]*[\"']([%w_]+)") or name] or globals[name]
+    local module = source:match("local " .. name .. " *= *require[ (]*[\"']([%w_]+)") or name
+    local fields = modules[module] or globals[name]
     return type(fields) == "table" and fields or {}
 end
 
 local function find_line(pattern, first)
     for n = first, #lines do
-        if lines[n]:find(pattern) then return n end
+        if lines[n]:find(pattern) then
+            return n
+        end
     end
 end
 
@@ -224,8 +338,8 @@ end
 local function find_late_mistake()
     for n, code in ipairs(lines) do
         for owner, name in (code .. ","):gmatch "%f[%w_.]([%w_]*)%.?%f[%w_]([%w_]+)%s*[,})]" do
-            local fields = owner == "" and not find_line("local " .. name, 1) and modules.guards
-                or get_module_fields(owner)
+            local is_global = owner == "" and not find_line("local " .. name, 1)
+            local fields = is_global and modules.guards or get_module_fields(owner)
             if fields[name] == "function" and name ~= "default" and not code:find "^%s*local " then
                 return ("%s is not called; add its arguments in ( ) or { }"):format(name), n
             end
@@ -238,72 +352,154 @@ end
 
 local function explain_undefined_global(name, code)
     local usage = code:match("%f[%w_]" .. name .. "%.[%w_]+") or name
-    local declared = {}
-    for names in table.concat(lines, "\n"):gmatch "%f[%w_][lf][ou][cnr][%w_ ,(]*" do declared[#declared + 1] = names end
-    return explain_by_patterns(usage, UNAVAILABLE) or ("%s is not defined; %s"):format(name,
-        suggest_similar_name(name, table.concat(declared, " ") .. " true false nil policy set default "
-            .. PUBLIC_MODULES .. join_sorted_keys(globals) .. " " .. join_sorted_keys(get_module_fields "guards"))
-        or ('if it is text, write it in quotes, "%s"; otherwise define it before this line'):format(name))
+    local unavailable = explain_by_patterns(usage, UNAVAILABLE)
+    if unavailable then
+        return unavailable
+    end
+    local known = {}
+    for declaration in table.concat(lines, "\n"):gmatch "%f[%w_][lf][ou][cnr][%w_ ,(]*" do -- local, for, function
+        table.insert(known, declaration)
+    end
+    table.insert(known, "true false nil policy set default " .. PUBLIC_MODULES)
+    table.insert(known, join_sorted_keys(globals))
+    table.insert(known, join_sorted_keys(get_module_fields "guards"))
+    local advice = suggest_similar_name(name, table.concat(known, " "))
+        or ('if it is text, write it in quotes, "%s"; otherwise define it before this line'):format(name)
+    return ("%s is not defined; %s"):format(name, advice)
 end
 
-local function explain_runtime_error()
-    local in_library = where ~= file
-    local n = not in_library and line or call_line > 0 and call_line or find_line("%f[%w_]policy%s*[{(]", 1) or 1
-    local code = lines[n] or ""
+local function find_policy_line()
+    return find_line("%f[%w_]policy%s*[{(]", 1)
+end
+
+-- Returns the line of the user's file that has led to the error.
+local function find_own_line()
+    if where == file then
+        return line
+    elseif call_line > 0 then
+        return call_line
+    end
+    return find_policy_line() or 1
+end
+
+-- An error in a table has the line `first`, at which the table begins. Returns the line of the key that it names.
+local function find_key_line(first)
+    local key = message:match "has no key '([%w_]+)'"
+    if not key and not message:find "%f[%w]nil$" then
+        key = message:match "%f[%w_]([%w_]+) must " or message:match "^([%w_]+) = "
+    end
+    if not key or globals[key] then
+        return first
+    end
+    local start = message:find "^policy" and "^%s*" or "%f[%w_]"
+    return find_line(start .. key .. "%s*=[^=]", first) or first
+end
+
+local function may_be_late_mistake()
+    if message:find " is a function" or message:find "^attempt to call a table" then
+        return true
+    end
+    local is_type_error = message:find "^attempt" or message:find "function" or message:find "not node$"
+    return call_line == 0 and is_type_error
+end
+
+local function explain_wrong_call(code)
     for owner, name in code:gmatch "%f[%w_]([%w_]+):([%w_]+)" do
-        if get_module_fields(owner)[name] then return ("a colon is wrong here; write %s.%s"):format(owner, name), n end
+        if get_module_fields(owner)[name] then
+            return ("a colon is wrong here; write %s.%s"):format(owner, name)
+        end
     end
     local node = message:find "^exec " and code:match "%f[%w_]([%w_]+)%.exec"
-    if node and node ~= "probe" then return ("a method needs a colon; write %s:exec"):format(node), n end
+    if node and node ~= "probe" then
+        return ("a method needs a colon; write %s:exec"):format(node)
+    end
     local kind = message:match "^(%l+) is a blocking call.* file itself"
     if get_module_fields("probe")[kind] then
-        return ("%s can't run here; for a probe, write probe.%s"):format(kind, kind), n
+        return ("%s can't run here; for a probe, write probe.%s"):format(kind, kind)
     end
-    if call_line == 0 and (message:find "^attempt" or message:find "function" or message:find "not node$")
-        or message:find " is a function" or message:find "^attempt to call a table" then
+end
+
+-- Returns the cause and its line. Without a cause, a third result may be a message that lists the valid names.
+local function explain_runtime_error()
+    local n = find_own_line()
+    local code = lines[n] or ""
+    local wrong_call = explain_wrong_call(code)
+    if wrong_call then
+        return wrong_call, n
+    end
+    if may_be_late_mistake() then
         local cause, found = find_late_mistake()
-        if cause then return cause, found end
+        if cause then
+            return cause, found
+        end
     end
-    if in_library and explain_by_patterns(message, RUNTIME_MESSAGES) then
-        local name = call_line > 0 and (traceback:match "'([%w_]+)'\n[^\n]*$" or "this call") or "the policy"
+    if where ~= file and explain_by_patterns(message, RUNTIME_MESSAGES) then
+        local name = "the policy"
+        if call_line > 0 then
+            name = traceback:match "'([%w_]+)'\n[^\n]*$" or "this call"
+        end
         return ("an argument of %s is missing or has the wrong type; most functions take one table, { key = value }: "
             .. "see baton-lua(7)"):format(name), n
     end
     local global = message:match '^undefined global variable "([%w_]+)"$'
-    if global then return explain_undefined_global(global, code), n end
-    local name = message:match "^attempt .*%(%a+ '([%w_]+)'%)$"
-    local owner, separator = code:match("%f[%w_.]([%w_.]+)([.:])" .. (name or "\n") .. "%f[^%w_]")
-    if owner and message:find "call a nil" and next(get_module_fields(owner)) then
-        return nil, n, ("%s has no '%s'; there are: %s"):format(owner, name, join_sorted_keys(get_module_fields(owner)))
+    if global then
+        return explain_undefined_global(global, code), n
     end
-    local variable = name and ("(%s%s%s)"):format(owner or "", separator or "", name)
-    local cause = explain_by_patterns(name and message:gsub("%(%a+ '[%w_]+'%)$", variable) or message, RUNTIME_MESSAGES)
+    local name = message:match "^attempt .*%(%a+ '([%w_]+)'%)$"
+    local qualified = message -- with the variable as the source writes it
+    if name then
+        local owner, separator = code:match("%f[%w_.]([%w_.]+)([.:])" .. name .. "%f[^%w_]")
+        if owner and message:find "call a nil" and next(get_module_fields(owner)) then
+            local choices = join_sorted_keys(get_module_fields(owner))
+            return nil, n, ("%s has no '%s'; there are: %s"):format(owner, name, choices)
+        end
+        local variable = owner and owner .. separator .. name or name
+        qualified = message:gsub("%(%a+ '[%w_]+'%)$", "(" .. variable .. ")")
+    end
+    local cause = explain_by_patterns(qualified, RUNTIME_MESSAGES)
     local module = message:match '^module "([%w_]+)": no public module'
     if module then
         cause = ('there is no module "%s"; %s'):format(module, suggest_similar_name(module, PUBLIC_MODULES)
             or 'see baton-lua(7) for the public ones, and write extends = "NAME" instead of copying a shipped policy')
     end
-    -- An error in a table has the line at which the table begins, so look for the key that the message names.
-    local key = message:match "has no key '([%w_]+)'" or not message:find "%f[%w]nil$"
-        and explain_by_patterns(message, { "%f[%w_]([%w_]+) must ", "%1", "^([%w_]+) = ", "%1" })
-    local start = message:find "^policy" and "^%s*" or "%f[%w_]"
-    return cause, message:find "^the file must return" and find_line("%f[%w_]policy%s*[{(]", 1)
-        or key and not globals[key] and find_line(start .. key .. "%s*=[^=]", n) or n
+    local policy_line = message:find "^the file must return" and find_policy_line()
+    return cause, policy_line or find_key_line(n)
 end
 
 -- Inserts a suggestion into Baton's own message about an unknown name, which ends in the list of valid names.
 local function add_suggestion(sentence)
     local unknown, intro, choices = sentence:match "^([^;]*); (the[%a ]* are:? )(.*)"
-    local name = unknown and (unknown:match "= ([%w_-]+): there is no" or unknown:match "%f[%w_]([%w_-]+)['\"]?$")
+    if not unknown then
+        return sentence
+    end
+    local name = unknown:match "= ([%w_-]+): there is no" or unknown:match "%f[%w_]([%w_-]+)['\"]?$"
     local suggestion = name and suggest_similar_name(name, choices)
-    return suggestion and ("%s; %s T%s%s"):format(unknown, suggestion, intro:sub(2), choices) or sentence
+    if not suggestion then
+        return sentence
+    end
+    return ("%s; %s T%s%s"):format(unknown, suggestion, intro:sub(2), choices)
 end
 
-if file and message:find "^[^%s:]+%.xml:%d+: " then return add_suggestion(message) end
-local cause, n, sentence = (file and explain_runtime_error or explain_syntax_error)()
-cause = cause or sentence and add_suggestion(sentence)
-if cause then
-    local origin = file and where ~= file and ("%s:%d: "):format(where, line) or ""
-    message = ("%s%s (Lua: %s%s)"):format(cause, cause:find "?$" and "" or ".", origin, message)
+local function prepend_cause(cause)
+    local origin = ""
+    if file and where ~= file then
+        origin = ("%s:%d: "):format(where, line)
+    end
+    local full_stop = cause:find "?$" and "" or "."
+    return ("%s%s (Lua: %s%s)"):format(cause, full_stop, origin, message)
 end
-return ("%s:%d: %s%s"):format(file or where, n, cause and message or add_suggestion(message), traceback)
+
+if file and message:find "^[^%s:]+%.xml:%d+: " then
+    return add_suggestion(message)
+end
+local explain = file and explain_runtime_error or explain_syntax_error
+local cause, n, sentence = explain()
+if sentence then
+    cause = add_suggestion(sentence)
+end
+if cause then
+    message = prepend_cause(cause)
+else
+    message = add_suggestion(message)
+end
+return ("%s:%d: %s%s"):format(file or where, n, message, traceback)
