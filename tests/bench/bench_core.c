@@ -228,9 +228,10 @@ static void bench_journal(const char *directory)
 int main(int argc, char **argv)
 {
     const char *what = argc > 2 ? argv[2] : "";
+    int argc_min = strcmp(what, "journal") == 0 ? 4 : 3;
     struct baton_error error;
 
-    if (argc < 3 || (strcmp(what, "journal") == 0 && argc < 4)) {
+    if (argc < argc_min) {
         fprintf(stderr, "usage: bench_core CONFIG step|policy|journal [DIRECTORY]\n");
         return 2;
     }

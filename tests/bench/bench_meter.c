@@ -91,7 +91,10 @@ static int serve(const char *name, int port)
             socklen_t from_len = sizeof from;
             int fd = accept4(listener, (struct sockaddr *)&from, &from_len, SOCK_CLOEXEC);
 
-            if (fd >= 0 && (write(fd, line, (size_t)len) != len || !add_connection(fd, 0))) {
+            if (fd < 0) {
+                continue;
+            }
+            if (write(fd, line, (size_t)len) != len || !add_connection(fd, 0)) {
                 close(fd);
             }
         }
@@ -101,10 +104,14 @@ static int serve(const char *name, int port)
 static void open_connection(const struct sockaddr_in *host, double now)
 {
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    bool is_connecting;
 
-    if (fd >= 0 &&
-        ((connect(fd, (const struct sockaddr *)host, sizeof *host) != 0 && errno != EINPROGRESS) ||
-         !add_connection(fd, now))) {
+    if (fd < 0) {
+        return;
+    }
+    is_connecting =
+        connect(fd, (const struct sockaddr *)host, sizeof *host) == 0 || errno == EINPROGRESS;
+    if (!is_connecting || !add_connection(fd, now)) {
         close(fd);
     }
 }

@@ -25,7 +25,10 @@ for (let i = 0; i < count; i++) {
         response.on("data", part => {
             for (let at = part.indexOf("\nevent: "); at >= 0; at = part.indexOf("\nevent: ", at + 8)) events++;
         });
-    }).on("error", error => { console.error(String(error)); process.exit(1); });
+    }).on("error", error => {
+        console.error(String(error));
+        process.exit(1);
+    });
 }
 process.on("SIGUSR1", () => { events = 0; });
 process.on("SIGTERM", () => {

@@ -20,7 +20,9 @@ for (let i = 0; i < Number(times) + 1; i++) {
     await page.locator(".verdict").waitFor();
     const one = page.locator(".row a").first();
     if (await one.count()) await one.click(); // the charts count as part of the page
-    await page.locator(".probes summary").first().click();
+    await page.locator(".probes").first().waitFor();
+    const folded = page.locator(".probes summary").first();
+    if (await folded.count()) await folded.click(); // Version 2.0 does not fold the probes.
     await page.locator("canvas").first().waitFor();
     seen.push(await page.evaluate(() => {
         const parts = [...performance.getEntriesByType("navigation"), ...performance.getEntriesByType("resource")]

@@ -4,10 +4,15 @@
 //   node ping.mjs SOCKET SECONDS
 import net from "node:net";
 
-const [path, seconds] = process.argv.slice(2), took = [];
-const socket = net.connect(path), end = performance.now() + 1000 * Number(seconds);
+const [path, seconds] = process.argv.slice(2);
+const took = [];
+const socket = net.connect(path);
+const end = performance.now() + 1000 * Number(seconds);
 let sent_at;
-const send_request = () => { sent_at = performance.now(); socket.write("GET /healthz HTTP/1.1\r\n\r\n"); };
+const send_request = () => {
+    sent_at = performance.now();
+    socket.write("GET /healthz HTTP/1.1\r\n\r\n");
+};
 
 socket.on("connect", send_request).on("data", () => {
     took.push(performance.now() - sent_at);

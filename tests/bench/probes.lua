@@ -1,4 +1,4 @@
--- The policy of `tools/bench scale` and `probes`: probes of each server, and a service that never moves.
+-- The policy of `tools/bench idle` and `probes`: probes of each server, and a service that never moves.
 local service = require("resource").new {
     kind = "test", name = "service", start = function() end, stop = function() end,
     status = function(node) return node.priority == 1 and "running" or "stopped" end,

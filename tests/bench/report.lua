@@ -1,223 +1,369 @@
--- Writes the results of tools/bench, compared with the previous run, as JSON and as HTML:
--- report.lua RESULTS BEFORE JSON HTML ("": none).
+-- Prints the figures of tools/bench side by side: report.lua text|json|html HEADING <RESULTS
 --
--- RESULTS and BEFORE have tab-separated lines: "run BENCH WHEN", "row BENCH WHAT VALUE GOAL", and
--- "runs BENCH SITUATION PROGRAM UNIT VALUE VALUE …".
+-- A line of RESULTS has the tab-separated fields BENCH SIDE TITLE KIND WHAT UNIT VALUES. SIDE is "now", "earlier" or
+-- "rival", and TITLE is the name of its column. lib/common prints the other four fields.
 
 local quote = require "json".quote -- of lua/util
 
-local json_file, html_file = arg[3], arg[4]
+local SIDES = { "now", "earlier", "rival" }
+local TOLERANCE_PERCENT = 20 -- a smaller difference is often noise
 
--- Returns the list of results, also indexed by each result's `key`, and the time at which each benchmark ran.
-local function read(file)
-    local list, when, head = {}, {}, ""
-    for line in io.lines(file) do
-        local kind, bench, what, rest = line:match("^(%w+)\t([^\t]*)\t([^\t]*)\t(.*)$")
-        local r = { kind = kind, bench = bench, what = what }
-        if kind == "run" then
-            when[bench] = what
-        elseif kind == "row" then
-            r.value, r.goal = rest:match("^([^\t]*)\t(.*)$")
-            head = what:find "^%s*…" and head or what -- a "…" row is identified by its parent row
-            r.key = table.concat({ bench, head, what }, "\t")
-        elseif kind == "runs" then
-            local program, unit, numbers = rest:match("^([^\t]*)\t([^\t]*)\t(.*)$")
-            r.program, r.unit, r.runs, r.key = program, unit, {}, table.concat({ kind, bench, what, program }, "\t")
-            for number in numbers:gmatch "%S+" do
-                r.runs[#r.runs + 1] = tonumber(number)
-            end
-        end
-        if r.key then
-            list[#list + 1], list[r.key] = r, r
-        end
+---@alias Result { value: number|string, runs: number[]? }  the median of the runs, or the text of a note
+---@alias Bench { name: string, titles: table<string, string>, rows: Row[] }
+
+---@class Row
+---@field what string
+---@field kind "cost"|"rate"|"note"
+---@field unit string
+---@field now Result?
+---@field earlier Result?
+---@field rival Result?
+---@field goal number?        the most for `now`
+---@field rival_goal number?  the most for `now` divided by `rival`
+
+-- ---- Reading and comparing -----------------------------------------------------------------------
+
+local function parse_runs(text)
+    local runs = {}
+    for word in text:gmatch "%S+" do
+        table.insert(runs, tonumber(word))
     end
-    return list, when
-end
-
-local results, when = read(arg[1])
-local before, when_before = read(arg[2])
-for _, r in ipairs(results) do
-    r.before = before[r.key]
-end
-
-local function write(file, text)
-    local to, why = io.open(file, "w")
-    local ok = to and to:write(text)
-    if to then
-        ok, why = to:close()
-    end
-    if not ok then
-        io.stderr:write(why, "\n")
-        os.exit(1)
-    end
-end
-
--- ---- JSON --------------------------------------------------------------------------------
-
-local function to_json()
-    local lines = {}
-    for i, r in ipairs(results) do
-        local rest
-        if r.kind == "row" then
-            rest = ('"value":%s,"goal":%s'):format(quote(r.value), quote(r.goal))
-        else
-            rest = ('"program":%s,"unit":%s,"runs":[%s]')
-                :format(quote(r.program), quote(r.unit), table.concat(r.runs, ","))
-        end
-        if r.before then
-            rest = rest .. ',"before":'
-                .. (r.runs and "[" .. table.concat(r.before.runs, ",") .. "]" or quote(r.before.value))
-        end
-        lines[i] = ('{"bench":%s,"what":%s,%s}'):format(quote(r.bench), quote(r.what), rest)
-    end
-    return "[\n" .. table.concat(lines, ",\n") .. "\n]\n"
-end
-
--- ---- HTML --------------------------------------------------------------------------------
-
-local WIDTH, ROW, LABEL = 760, 22, 190
-
-local function escape(text)
-    return (text:gsub("[&<>]", { ["&"] = "&amp;", ["<"] = "&lt;", [">"] = "&gt;" }))
-end
-
-local function median(runs)
     local sorted = table.move(runs, 1, #runs, 1, {})
     table.sort(sorted)
-    return (sorted[(#sorted + 1) // 2] + sorted[#sorted // 2 + 1]) / 2
+    return { runs = runs, value = (sorted[(#sorted + 1) // 2] + sorted[#sorted // 2 + 1]) / 2 }
 end
 
--- Draws all programs in one situation on a logarithmic axis: a dot is a run, and the line is the median.
-local function draw_chart(situation)
-    local least, most = math.huge, 0
-    for _, r in ipairs(situation) do
-        for _, value in ipairs(r.runs) do
-            least, most = math.min(least, math.max(value, 0.1)), math.max(most, value, 0.1)
-        end
+-- Returns list[key]. If there is none, `item` is appended, and indexed by that key.
+local function find_or_add(list, key, item)
+    if not list[key] then
+        list[key] = item
+        table.insert(list, item)
     end
-    local from, to = math.floor(math.log(least, 10)), math.ceil(math.log(most * 1.01, 10))
-    local function x(value)
-        return LABEL + (math.log(math.max(value, 0.1), 10) - from) / (to - from) * (WIDTH - LABEL - 30)
-    end
-    local height = ROW * #situation + 20
-    local out = { ('<div class="runs"><svg viewBox="0 0 %d %d" role="img">'):format(WIDTH, height) }
-    for power = from, to do
-        local at = x(10.0 ^ power)
-        out[#out + 1] = ('<path class="grid" d="M%.1f 0V%d"/><text class="axis" x="%.1f" y="%d">%g</text>')
-            :format(at, height - 16, at, height - 3, 10.0 ^ power)
-    end
-    for i, r in ipairs(situation) do
-        local y, middle = ROW * (i - 0.5), median(r.runs)
-        local class = r.earlier and "before" or r.program
-        out[#out + 1] = ('<text class="%s" x="0" y="%.1f">%s %g %s</text>')
-            :format(class, y + 4, r.earlier and "… before" or escape(r.program), middle, escape(r.unit))
-        for _, value in ipairs(r.runs) do
-            out[#out + 1] = ('<circle class="%s" cx="%.1f" cy="%.1f" r="4"/>'):format(class, x(value), y)
-        end
-        out[#out + 1] = ('<path class="median" d="M%.1f %.1fv14"/>'):format(x(middle), y - 7)
-    end
-    out[#out + 1] = "</svg></div>"
-    return table.concat(out, "\n")
+    return list[key]
 end
 
-local STYLE = [[
+---@return Bench[]
+local function read_benches()
+    local benches = {}
+    for line in io.lines() do
+        local name, side, title, kind, what, unit, values = line:match(("([^\t]*)"):rep(7, "\t"))
+        local bench = find_or_add(benches, name, { name = name, titles = {}, rows = {} })
+        local row = find_or_add(bench.rows, what, { what = what, kind = kind, unit = unit })
+        bench.titles[side] = title
+        if kind == "goal" or kind == "rival_goal" then
+            row[kind] = tonumber(values)
+        elseif kind == "note" then
+            row[side] = { value = values }
+        else
+            row[side] = parse_runs(values)
+        end
+    end
+    return benches
+end
+
+local function get_median(row, side)
+    if row[side] and row[side].runs then
+        return row[side].value
+    end
+    return nil
+end
+
+local function get_ratio(row, side, other)
+    local dividend, divisor = get_median(row, side), get_median(row, other)
+    if dividend and divisor and divisor > 0 then
+        return dividend / divisor
+    end
+    return nil
+end
+
+local function is_clearly_worse(row)
+    local now, earlier = get_median(row, "now"), get_median(row, "earlier")
+    local factor = 1 + TOLERANCE_PERCENT / 100
+    if not (now and earlier) then
+        return false
+    elseif row.kind == "rate" then
+        return earlier > now * factor
+    end
+    return now > earlier * factor
+end
+
+local function judge(value, most)
+    if not value then
+        return "not measured"
+    end
+    return value <= most and "met" or "missed"
+end
+
+-- Returns the goal with its verdict, or nil.
+local function format_goal(row)
+    if row.goal then
+        return ("at most %s %s: %s"):format(row.goal, row.unit, judge(get_median(row, "now"), row.goal))
+    elseif row.rival_goal then
+        local verdict = judge(get_ratio(row, "now", "rival"), row.rival_goal)
+        return ("at most %s of the rival: %s"):format(row.rival_goal, verdict)
+    end
+    return nil
+end
+
+-- ---- The table, for text and HTML ----------------------------------------------------------------
+
+local COLUMNS = {
+    { side = "now" },
+    { side = "earlier" },
+    { side = "now", divisor = "earlier" },
+    { side = "rival" },
+    { side = "now", divisor = "rival" },
+    { side = "earlier", divisor = "rival" },
+}
+
+local function format_result(row, side)
+    local result = row[side]
+    if not result then
+        return "-"
+    elseif not result.runs then
+        return result.value
+    end
+    local format = result.value >= 100 and "%.0f" or "%.3g"
+    if row.unit == "" then
+        return format:format(result.value)
+    end
+    return format:format(result.value) .. " " .. row.unit
+end
+
+local function format_cell(row, column)
+    if not column.divisor then
+        return format_result(row, column.side)
+    end
+    local ratio = get_ratio(row, column.side, column.divisor)
+    if not ratio then
+        return ""
+    end
+    return ("%.2f"):format(ratio)
+end
+
+-- Returns nil for a column that needs a side which was not measured.
+local function format_title(bench, column)
+    local title = bench.titles[column.side]
+    if not column.divisor then
+        return title
+    elseif title and bench.titles[column.divisor] then
+        return title .. "/" .. bench.titles[column.divisor]
+    end
+    return nil
+end
+
+local function format_remark(row)
+    local remarks, goal = {}, format_goal(row)
+    if is_clearly_worse(row) then
+        table.insert(remarks, "CLEARLY WORSE")
+    end
+    if goal then
+        table.insert(remarks, "goal: " .. goal)
+    end
+    return table.concat(remarks, "; ")
+end
+
+-- Returns the lines of the table, beginning with the titles. Each is a list of cells, with `remark` and `class`.
+local function make_table(bench)
+    local columns, head = {}, { "", remark = "", class = "titles" }
+    for _, column in ipairs(COLUMNS) do
+        local title = format_title(bench, column)
+        if title then
+            table.insert(columns, column)
+            table.insert(head, title)
+        end
+    end
+    local lines = { head }
+    for _, row in ipairs(bench.rows) do
+        local line = { row.what, remark = format_remark(row), class = is_clearly_worse(row) and "worse" or "figure" }
+        for _, column in ipairs(columns) do
+            table.insert(line, format_cell(row, column))
+        end
+        table.insert(lines, line)
+    end
+    return lines
+end
+
+local function printf(format, ...)
+    print(format:format(...))
+end
+
+-- ---- Text ----------------------------------------------------------------------------------------
+
+local function print_aligned(lines)
+    local widths = {}
+    for _, line in ipairs(lines) do
+        for i, cell in ipairs(line) do
+            widths[i] = math.max(widths[i] or 0, utf8.len(cell))
+        end
+    end
+    for _, line in ipairs(lines) do
+        local text = line[1] .. (" "):rep(widths[1] - utf8.len(line[1]))
+        for i = 2, #line do
+            text = text .. (" "):rep(2 + widths[i] - utf8.len(line[i])) .. line[i]
+        end
+        text = text .. "  " .. line.remark
+        print((text:gsub(" +$", "")))
+    end
+end
+
+local function print_text(benches)
+    for _, bench in ipairs(benches) do
+        print()
+        print_aligned(make_table(bench))
+    end
+end
+
+-- ---- JSON ----------------------------------------------------------------------------------------
+
+local function encode_result(title, result)
+    if not result then
+        return "null"
+    elseif not result.runs then
+        return ('{"name":%s,"value":%s}'):format(quote(title), quote(result.value))
+    end
+    return ('{"name":%s,"value":%s,"runs":[%s]}'):format(quote(title), result.value, table.concat(result.runs, ","))
+end
+
+local function encode_row(bench, row)
+    local fields = {}
+    local function add(name, encoded)
+        table.insert(fields, ('"%s":%s'):format(name, encoded))
+    end
+    add("bench", quote(bench.name))
+    add("what", quote(row.what))
+    add("unit", quote(row.unit))
+    for _, side in ipairs(SIDES) do
+        add(side, encode_result(bench.titles[side], row[side]))
+    end
+    add("ratio_to_earlier", get_ratio(row, "now", "earlier") or "null")
+    add("ratio_to_rival", get_ratio(row, "now", "rival") or "null")
+    add("clearly_worse", is_clearly_worse(row))
+    add("goal", quote(format_goal(row) or ""))
+    return "{" .. table.concat(fields, ",") .. "}"
+end
+
+local function print_json(benches, heading)
+    local objects = {}
+    for _, bench in ipairs(benches) do
+        for _, row in ipairs(bench.rows) do
+            table.insert(objects, encode_row(bench, row))
+        end
+    end
+    printf('{"run":%s,"figures":[\n%s\n]}', quote(heading), table.concat(objects, ",\n"))
+end
+
+-- ---- HTML ----------------------------------------------------------------------------------------
+
+local WIDTH, ROW, LABEL = 760, 22, 190 -- pixels of a chart
+local AXIS_MIN = 0.1 -- A logarithmic axis has no zero.
+
+local HEAD = [[
+<!DOCTYPE html>
+<html lang="en"><head><meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>Baton, measured</title><style>
 :root { color-scheme: light dark; --ink: #1c2733; --soft: #8894a0; --line: #d8dee4; --back: #fff }
 @media (prefers-color-scheme: dark) {
     :root { --ink: #e4eaf0; --soft: #8894a0; --line: #34404c; --back: #141a20 }
 }
 body {
     font: 15px/1.5 system-ui, sans-serif; color: var(--ink); background: var(--back);
-    margin: 2em auto; padding: 0 1em; max-width: 960px;
+    margin: 2em auto; padding: 0 1em; max-width: 1200px;
 }
-h2 { margin: 2em 0 .3em; border-bottom: 1px solid var(--line) } h3 { font-size: 1em; margin: 1.4em 0 .2em }
-table { border-collapse: collapse; width: 100% } td { padding: .15em .6em .15em 0; vertical-align: top }
-th { text-align: right; font-weight: normal; padding-right: .6em } th, .when { color: var(--soft) }
-td:nth-child(n+2):nth-child(-n+4) { text-align: right } td:nth-child(4) { white-space: nowrap }
-td:nth-child(2), td:nth-child(5) { color: var(--soft) }
-.better { color: #0a9d65 } .worse { color: #d8452f; font-weight: 600 }
+h2 { margin: 2em 0 .3em; border-bottom: 1px solid var(--line) }
+h3 { font-size: 1em; margin: 1.4em 0 .2em }
+table { border-collapse: collapse }
+td { padding: .15em 1em .15em 0; vertical-align: top; text-align: right; white-space: nowrap }
+td:first-child, td:last-child { text-align: left; white-space: normal }
+.titles { color: var(--soft) }
+.worse { color: #d8452f; font-weight: 600 }
 .runs { overflow-x: auto }
-svg { width: 100%; min-width: 700px; font-size: 12px }
-text { fill: var(--ink) } .axis { fill: var(--soft); text-anchor: middle }
-.grid { stroke: var(--line) } .median { stroke: var(--ink); stroke-width: 2 }
-circle { fill: #d0782f; fill-opacity: .55 } circle.baton { fill: #0a7d55 }
-circle.before { fill: none; stroke: var(--soft) } text.before { fill: var(--soft) }
-]]
+svg { width: 760px; font-size: 12px }
+text { fill: var(--ink) }
+.axis { fill: var(--soft); text-anchor: middle }
+.grid { stroke: var(--line) }
+.median { stroke: var(--ink); stroke-width: 2 }
+.now { fill: #0a7d55; fill-opacity: .55 }
+.rival { fill: #d0782f; fill-opacity: .55 }
+.earlier { fill: none; stroke: var(--soft) }
+</style></head><body><h1>Baton, measured</h1>]]
 
-local SCATTER = 10 -- per cent; a smaller change is usually noise
-
--- Returns the table cell with a result's change. The goal determines which direction is better.
-local function format_change(r)
-    local number, unit = r.value:match "^([%d.]+)(%D*)$"
-    local old, old_unit = (r.before and r.before.value or ""):match "^([%d.]+)(%D*)$"
-    number, old = tonumber(number or ""), tonumber(old or "")
-    if not number or not old or old == 0 or unit ~= old_unit then
-        return "<td></td>"
-    end
-    local percent, bound = (number / old - 1) * 100, r.goal:match "^goal: at (%l+)"
-    local class = bound and math.abs(percent) >= SCATTER
-        and ((bound == "most") == (percent < 0) and "better" or "worse")
-    return ("<td%s>%+.0f %%</td>"):format(class and (' class="%s"'):format(class) or "", percent)
+local function escape(text)
+    return (text:gsub("[&<>]", { ["&"] = "&amp;", ["<"] = "&lt;", [">"] = "&gt;" }))
 end
 
--- Sorts the results so that each benchmark's table comes before its charts.
-local function sort_results()
-    local rank, order = {}, {}
-    for i, r in ipairs(results) do
-        rank[r.bench] = rank[r.bench] or i
-        order[r] = (2 * rank[r.bench] + (r.runs and 1 or 0)) * #results + i
-    end
-    table.sort(results, function(a, b) return order[a] < order[b] end)
+local function to_power(value)
+    return math.log(math.max(value, AXIS_MIN), 10)
 end
 
-local function to_html()
-    local out = { "<!DOCTYPE html>", '<html lang="en"><head><meta charset="utf-8">',
-        '<meta name="viewport" content="width=device-width, initial-scale=1">',
-        "<title>Baton, measured</title><style>" .. STYLE .. "</style></head><body><h1>Baton, measured</h1>",
-        ("<p>Each figure beside that of the run before. A change of %d %% or more towards its goal is green, "):format(
-            SCATTER) .. "away from it red. In the drawings a dot is a run and the line a median; less is better.</p>" }
-    local bench, i = nil, 1
-    while i <= #results do
-        local r = results[i]
-        if r.bench ~= bench then
-            bench = r.bench
-            out[#out + 1] = ('<h2>%s</h2><p class="when">now: %s. before: %s.</p>')
-                :format(escape(bench), escape(when[bench] or "?"), escape(when_before[bench] or "never run here"))
-        end
-        if r.kind == "row" then
-            out[#out + 1] = "<table><tr><th></th><th>before</th><th>now</th><th>change</th><th></th></tr>"
-            while i <= #results and results[i].kind == "row" and results[i].bench == bench do
-                local row = results[i]
-                out[#out + 1] = ("<tr><td>%s</td><td>%s</td><td>%s</td>%s<td>%s</td></tr>"):format(escape(row.what),
-                    escape(row.before and row.before.value or ""), escape(row.value), format_change(row),
-                    escape(row.goal))
-                i = i + 1
-            end
-            out[#out + 1] = "</table>"
-        else
-            local situation = {}
-            for _, other in ipairs(results) do
-                if other.kind == "runs" and other.bench == bench and other.what == r.what and not other.drawn
-                    and #other.runs > 0 then -- else it could not be measured
-                    situation[#situation + 1], other.drawn = other, true
-                    if other.before and #other.before.runs > 0 then
-                        situation[#situation + 1], other.before.earlier = other.before, true
-                    end
-                end
-            end
-            if #situation > 0 then
-                out[#out + 1] = ("<h3>%s</h3>\n%s"):format(escape(r.what), draw_chart(situation))
-            end
-            i = i + 1
+-- Draws the runs of these sides on a logarithmic axis.
+local function print_chart(bench, row, sides)
+    local from, to = math.huge, -math.huge
+    for _, side in ipairs(sides) do
+        for _, value in ipairs(row[side].runs) do
+            from = math.min(from, math.floor(to_power(value)))
+            to = math.max(to, math.floor(to_power(value)) + 1)
         end
     end
-    out[#out + 1] = "</body></html>\n"
-    return table.concat(out, "\n")
+    local function to_x(value)
+        return LABEL + (to_power(value) - from) / (to - from) * (WIDTH - LABEL - 30)
+    end
+    local height = ROW * #sides + 20
+    printf('<h3>%s</h3><div class="runs"><svg viewBox="0 0 %d %d" role="img">', escape(row.what), WIDTH, height)
+    for power = from, to do
+        printf('<path class="grid" d="M%.1f 0V%d"/>', to_x(10 ^ power), height - 16)
+        printf('<text class="axis" x="%.1f" y="%d">%g</text>', to_x(10 ^ power), height - 3, 10 ^ power)
+    end
+    for i, side in ipairs(sides) do
+        local y = ROW * (i - 0.5)
+        printf('<text x="0" y="%.1f">%s: %s</text>', y + 4, escape(bench.titles[side]), format_result(row, side))
+        for _, value in ipairs(row[side].runs) do
+            printf('<circle class="%s" cx="%.1f" cy="%.1f" r="4"/>', side, to_x(value), y)
+        end
+        printf('<path class="median" d="M%.1f %.1fv14"/>', to_x(row[side].value), y - 7)
+    end
+    print "</svg></div>"
 end
 
-if json_file ~= "" then
-    write(json_file, to_json())
+local function list_repeated_sides(row)
+    local sides = {}
+    for _, side in ipairs(SIDES) do
+        if get_median(row, side) and #row[side].runs > 1 then
+            table.insert(sides, side)
+        end
+    end
+    return sides
 end
-if html_file ~= "" then
-    sort_results()
-    write(html_file, to_html())
+
+local function print_section(bench)
+    printf("<h2>%s</h2><table>", escape(bench.name))
+    for _, line in ipairs(make_table(bench)) do
+        local cells = {}
+        for i, cell in ipairs(line) do
+            cells[i] = "<td>" .. escape(cell) .. "</td>"
+        end
+        printf('<tr class="%s">%s<td>%s</td></tr>', line.class, table.concat(cells), escape(line.remark))
+    end
+    print "</table>"
+    for _, row in ipairs(bench.rows) do
+        local sides = list_repeated_sides(row)
+        if #sides > 0 then
+            print_chart(bench, row, sides)
+        end
+    end
 end
+
+local function print_html(benches, heading)
+    print(HEAD)
+    printf("<p>now: %s.</p>", escape(heading))
+    printf("<p>A figure is red if it is over %d %% worse than the earlier commit's.", TOLERANCE_PERCENT)
+    print "In a chart, a dot is a run, and the line is the median.</p>"
+    for _, bench in ipairs(benches) do
+        print_section(bench)
+    end
+    print "</body></html>"
+end
+
+local PRINTERS = { text = print_text, json = print_json, html = print_html }
+PRINTERS[arg[1]](read_benches(), arg[2])
