@@ -1,8 +1,8 @@
+# shellcheck shell=sh disable=SC2034
 # Shell functions that the shipped hooks source.
 #
 # The BATON_* variables of an event may contain untrusted text, such as a server's banner. They are never evaluated, and
 # are passed through to_single_line before they are used in a line.
-# shellcheck shell=sh disable=SC2034
 
 export LC_ALL=C
 PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin"

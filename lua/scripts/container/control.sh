@@ -34,7 +34,9 @@ fi
 case $1:$target in
 status:*) print_status ;;
 start:*)
-    is_runtime_up || systemctl start docker.service || exit
+    if ! is_runtime_up; then
+        systemctl start docker.service || exit
+    fi
     case $target in
     /*) run_compose up -d ;;
     *) "$runtime" start "$target" ;;

@@ -84,7 +84,10 @@ stop_and_disarm() {
 accept_offer() (
     # Changing the directory invalidates the client's cache. Offers are names, not files: the server could grant an NFS
     # delegation to a client that reads a file, which would delay a revocation.
-    offers=$(on_share 'cd "$1" || exit; mkdir poll; rmdir poll && echo new-*/*' "$1")
+    offers=$(on_share '
+        cd "$1" || exit
+        mkdir poll
+        rmdir poll && echo new-*/*' "$1")
     offer=${offers##*new-}
     number=${offer%%/*}
     [ "$number" -gt "$1" ] || exit
