@@ -1,5 +1,5 @@
 """node.sh under dash, bash and BusyBox. With BusyBox all other programs are BusyBox's too. Started by `posix`."""
-import os, shlex, shutil, signal, socket, subprocess
+import hashlib, os, shlex, shutil, signal, socket, subprocess
 from pathlib import Path
 from session import ROOT, Session, equal, run_tests, wait_for
 
@@ -288,6 +288,21 @@ def test_the_probes_of_a_share_and_a_disk_need_no_supervision(shell):
     # Like a process that hangs in the kernel, this one survives the timeout.
     equal(probe('error=$(exec 2>&1; setsid sleep 778 & echo $! >pid)', seconds='2'), (1, 'it hangs'))
     os.kill(int(Path('pid').read_text()), signal.SIGKILL)
+
+
+def run_library_script(shell, stubs, name, *arguments):
+    script = stubs + '\n' + (ROOT / 'lua/scripts' / name).read_text()
+    return connect(shell).request(words(f'/run/{shell}/sh', '-c', script, 'sh', *arguments))
+
+
+def test_a_file_is_not_replaced_without_its_backup(shell):
+    Path('file').write_text('old')
+    Path('edited').write_text('new')
+    arguments = 'file', 'edited', hashlib.sha256(b'new').hexdigest(), '', '.before', '.none'
+    for stubs, code, content in ('cp() { return 1; }', 1, 'old'), ('', 0, 'new'):
+        answer = run_library_script(shell, stubs, 'linux_file_edits/finish.sh', *arguments)
+        equal((answer.code, Path('file').read_text()), (code, content))
+    equal(sorted(os.listdir()), ['file', 'file.before'])
 
 
 def test_tokens(shell):

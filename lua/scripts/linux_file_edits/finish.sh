@@ -33,7 +33,11 @@ elif [ ! -e "$path" ]; then
     : >"$path$6"
 elif [ ! -e "$keep" ]; then
     copy=$(mktemp -- "$path.baton-XXXXXX")
-    cp -p -- "$path" "$copy" && mv -fT -- "$copy" "$keep"
+    if ! cp -p -- "$path" "$copy"; then
+        rm -f -- "$copy"
+        exit 1
+    fi
+    mv -fT -- "$copy" "$keep"
 fi
 mv -fT -- "$2" "$path"
 sync -- "${path%/*}/" 2>/dev/null || sync
