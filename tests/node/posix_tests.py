@@ -305,6 +305,15 @@ def test_a_file_is_not_replaced_without_its_backup(shell):
     equal(sorted(os.listdir()), ['file', 'file.before'])
 
 
+def test_the_permit_does_not_change_the_checksum_of_a_unit(shell):
+    def report(line):
+        stubs = f'cksum() {{ cat; }}; systemctl() {{ echo Type=simple; echo {line}; }}'
+        return run_library_script(shell, stubs, 'preflight/software.sh', 'records').out
+
+    equal(report('ConditionPathExists=/run/baton-permit/mail'), report(''))
+    assert report('ConditionPathExists=/srv') != report('')
+
+
 def test_tokens(shell):
     session, nine = connect(shell), '9 ' + 'b' * 16
     for token, code, kept in ((None, 0, '0 0'), (nine, 0, nine), (nine, 0, nine), ('9 ' + 'c' * 16, 3, nine),

@@ -11,5 +11,5 @@ for unit; do
     /*) [ ! -f "$program" ] || echo "program $program $(cksum <"$program")" ;;
     esac
     echo "unit $unit $(systemctl cat -- "$unit" 2>/dev/null |
-        grep -Ev '^[[:space:]]*([#;[]|$|Description=|Documentation=)|/run/baton.standby/' | cksum)"
+        grep -Ev '^[[:space:]]*([#;[]|$|Description=|Documentation=)|/run/baton.(permit|standby)/' | cksum)"
 done
