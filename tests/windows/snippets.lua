@@ -80,8 +80,8 @@ local made = {
             settings = { ["server01/vm"] = HOSTILE } }
         return function(node) return m.from_xml(element, {})[1].run(node) end
     end,
-    listeners = function(_, m)
-        return function(node) m.identify({}, { kind = "service", name = HOSTILE, port = 25, sim_name = "x" }, node) end
+    boot_start = function(_, m)
+        return function(node) m.set({ { kind = "service", name = HOSTILE } }, node, true) end
     end,
     permit_windows = function(_, m)
         return function(node)
@@ -90,9 +90,10 @@ local made = {
             m.update(list, node, { { state = "stopped", start_type = 2 } }, 1)
         end
     end,
-    witness = function(_, m)
+    windows_ports = function(_, m)
         return function(node)
-            m.confirm({ host = { operation_on = function() end } }, { port = 25 }, { greeting = HOSTILE }, node)
+            m.connect(node, { timeout = 1 }, HOSTILE, 25, HOSTILE)
+            m.identify(node, { timeout = 1 }, HOSTILE, 25)
         end
     end,
     windows_login = function(_, m) return m.check_login end,
