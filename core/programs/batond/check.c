@@ -144,15 +144,43 @@ static enum baton_err load_policy(
                                                                 : err;
 }
 
-/* Loading a policy twice delays the start of many groups. A shipped policy has no mistakes, and the
- * start of its group reports a wrong setting. A pool starts its groups only later. */
+static bool have_same_policy(const struct config_group *a, const struct config_group *b)
+{
+    if (strcmp(a->policy_file, b->policy_file) != 0 || a->n_params != b->n_params) {
+        return false;
+    }
+    for (int i = 0; i < a->n_params; i++) {
+        if (strcmp(a->param[i].name, b->param[i].name) != 0 ||
+            strcmp(a->param[i].value, b->param[i].value) != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool repeats_policy(const struct config *config, const struct config_group *group)
+{
+    for (const struct config_group *earlier = config->group; earlier < group; earlier++) {
+        if (earlier->enabled && have_same_policy(earlier, group)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Loading a policy twice delays the start of many groups. A policy needs no validation if it is
+ * shipped, or if an earlier group has it with the same settings. The start of a group reports any
+ * other error, but a pool starts its groups only later. */
 static bool needs_early_check(const struct config *config, const struct config_group *group)
 {
     char *shipped = config_shipped_path("policies/");
     bool is_shipped = strncmp(group->policy_file, shipped, strlen(shipped)) == 0;
 
     free(shipped);
-    return !is_shipped || config->pool != NULL || find_local_node(group) != NULL;
+    if (config->pool != NULL || find_local_node(group) != NULL) {
+        return true;
+    }
+    return !is_shipped && !repeats_policy(config, group);
 }
 
 enum baton_err check_policy_files(const struct config *config, struct baton_error *error)
