@@ -176,8 +176,10 @@ local function has_current_data(ctx, standby, primary_runs)
     elseif xml.uses_share or not primary_runs then
         return true
     end
-    local json_settings = state.read_failover_json(ctx, standby)
-    if not json_settings then
+    local json_settings, read_error = state.read_failover_json(ctx, standby)
+    if json_settings == nil then
+        return nil, read_error
+    elseif not json_settings then
         return false
     end
     return json_settings.uses_share == true
