@@ -114,6 +114,8 @@ static void on_check_result(
         ready->confirmed[index] = item->outcome;
         if (readiness_summary(ready->checks).asked == count) {
             report_first_round(c, count);
+        } else if (index + 1 == ready->next) {
+            arm_timer(c, 0); /* No standby is called ready until the first round has ended. */
         }
     } else if (ready->confirmed[index] != item->outcome && !sure) {
         ready->unconfirmed = index;

@@ -151,7 +151,7 @@ TEST(each_check_runs_soon_after_the_start)
     start_controller(EVERY_MS);
     advance_time(4900);
     ck_assert_int_eq(get_summary().asked, 0);
-    advance_time(10000);
+    advance_time(1000); /* the first round has no pauses */
     ck_assert_int_eq(get_summary().count, 6);
     ck_assert_int_eq(get_summary().ok, 6);
     assert_notices(""); /* readiness at start-up causes no notice */
@@ -324,7 +324,9 @@ TEST(reload_restarts_the_checks)
 TEST(controller_can_be_freed_in_the_middle_of_a_round)
 {
     start_controller(EVERY_MS);
-    advance_time(6100);
+    for (int ms = 0; ms < 6000 && get_summary().asked == 0; ms++) {
+        advance_time(1);
+    }
     ck_assert_int_gt(get_summary().asked, 0);
     ck_assert_int_lt(get_summary().asked, 6);
 }
