@@ -58,13 +58,16 @@ local function make_command(r, resources, drop_in)
     return remote.shell(script, r.unit, port, own_drop_in, disks, table.concat(guarded, " "))
 end
 
+-- Returns true if the node's drop-ins keep the resource from starting anything at boot, whether or not it is enabled.
+local function is_held_by_permit(r, resources, node)
+    return permit.is_permanent(node) and permit.guards(r) and #list_unguarded_disks(resources) == 0
+end
+
 -- Returns the name of a resource that starts at boot on the node, false if there is none, or nil if unknown. Waits.
 local function find_resource(list, node)
-    local trusts_permit = permit.is_permanent(node) and #list_unguarded_disks(list) == 0
     for _, r in ipairs(list:list_started(node, true)) do
-        local is_guarded = trusts_permit and permit.guards(r)
         local command
-        if not is_guarded then
+        if not is_held_by_permit(r, list, node) then
             command = make_command(r, list, "has")
         end
         if command then
@@ -135,7 +138,10 @@ function autostart.make_check(resources)
         end
         local findings, advice = {}, {}
         for _, r in ipairs(resources) do
-            local command = make_command(r, resources, "gets")
+            local command
+            if not is_held_by_permit(r, resources, node) then
+                command = make_command(r, resources, "gets")
+            end
             if command then
                 local result = node:exec { command = command, timeout = 25 }
                 if result.code == 3 then

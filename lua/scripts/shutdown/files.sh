@@ -26,7 +26,11 @@ write_file() {
 }
 
 # copy_file SOURCE PATH MODE
-copy_file() { cmp -s "$1" "$2" 2>/dev/null || write_file "$2" "$3" <"$1"; }
+copy_file() {
+    if [ ! -e "$2" ] || ! cmp -s "$1" "$2" 2>/dev/null; then
+        write_file "$2" "$3" <"$1"
+    fi
+}
 
 # watch_file PATH NAME: makes status checks report the loss of the file.
 # shellcheck disable=SC3013  # dash, bash and BusyBox have -ef
