@@ -270,6 +270,37 @@ def test_the_fingerprint_shows_units_processes_and_listeners(shell):
     shutil.rmtree('/run/systemd')
 
 
+def test_the_fingerprint_shows_unit_files_except_those_of_baton(shell):
+    def read_after_writing(*names):
+        for name in names:
+            path = Path('/etc/systemd/system', name)
+            path.parent.mkdir(exist_ok=True)
+            path.write_text('[Unit]\n')
+        os.utime('/run/systemd/units')
+        return session.request(words('baton:fingerprint', 'systemd')).out
+
+    session = connect(shell, env={'PATH': f'/run/{shell}:/usr/bin'})
+    os.makedirs('/run/systemd/units')
+    subprocess.run(['mount', '-t', 'tmpfs', 'none', '/etc/systemd/system'], check=True)
+    names = 'a.service', 'a.service.d/own.conf', 'b.target.wants/a.service'
+    prints = [read_after_writing(name) for name in names]
+    last = read_after_writing('b.service.d/50-baton-permit.conf', 'b.target.wants/baton-b-shutdown.service')
+    subprocess.run(['umount', '/etc/systemd/system'], check=True)
+    shutil.rmtree('/run/systemd')
+    equal(len(set(prints)), len(names))
+    equal(last, prints[-1])
+
+
+def test_the_fingerprint_of_all_units_ignores_logins(shell):
+    session, prints = connect(shell, env={'PATH': f'/run/{shell}:/usr/bin'}), []
+    os.makedirs('/run/systemd/units')
+    for unit in 'a.service', 'session-7.scope', 'docker-1.scope':
+        os.symlink('1', f'/run/systemd/units/invocation:{unit}')
+        prints.append(session.request(words('baton:fingerprint', 'systemd units')).out)
+    shutil.rmtree('/run/systemd')
+    assert prints[0] == prints[1] != prints[2], prints
+
+
 def test_the_probes_of_a_share_and_a_disk_need_no_supervision(shell):
     def probe(script, *arguments, seconds='30'):
         command = words('timeout', '-s', 'KILL', seconds, 'sh', '-c', script, 'sh', *arguments)

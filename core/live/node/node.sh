@@ -658,13 +658,8 @@ list_members() {
         { for (i = 2; i <= NF; i++) print "unit=" $i, "member", id }'
 }
 
-# Lists the state of systemd's units in lines of "unit=NAME STATE". The line "systemd" changes with the unit files.
-list_units() {
-    printf 'systemd '
-    {
-        cat /proc/sys/kernel/random/boot_id
-        stat -c %y /run/systemd /etc/systemd/system/*.wants /etc/systemd/system /lib/systemd/system
-    } | cksum
+# Lists the state of systemd's units in lines of "unit=NAME STATE".
+list_unit_states() {
     {
         ls -l /run/systemd/units
         printf '%s\n' /sys/fs/cgroup/*.slice/*.service /sys/fs/cgroup/*.slice/*.slice/*.service
@@ -672,6 +667,25 @@ list_units() {
     } | awk '/ invocation:/ { sub(/.* invocation:/, ""); print "unit=" $1, $3; print "up=" $1, "yes"; next }
         /^\// { sub(/.*\//, ""); print "unit=" $0, "cgroup"; next }
         { print "unit=" $1, $2, $3, $4, $5 }'
+}
+
+# Prints a text that changes with the unit files, a reload of systemd, and a boot. It omits Baton's own files, which
+# has_files covers: their installation for one group does not concern the others.
+list_unit_files() {
+    cat /proc/sys/kernel/random/boot_id
+    stat -c %y /run/systemd /lib/systemd/system
+    find /etc/systemd/system/ ! -type d ! -name 'baton-*-shutdown.service' ! -name 50-baton-permit.conf \
+        ! -name '.baton-*' -exec stat -c '%n %z' {} +
+}
+
+# Prints the lines for the words of read_fingerprint that are about systemd.
+list_units() {
+    printf 'systemd '
+    list_unit_files | cksum
+    unit_states=$(list_unit_states)
+    printf 'units '
+    printf '%s\n' "$unit_states" | grep -v '^[a-z]*=session-[^ ]*[.]scope ' | cksum
+    printf '%s\n' "$unit_states"
     list_members
 }
 
@@ -691,7 +705,7 @@ are_units_current() {
 # The file gets the time at which the listing began, so that a change during the listing makes it expire.
 write_units() {
     true >"$units.$id.began" || return
-    { echo "units $id $((now + 300000))" && list_units; } >"$units.$id" || return
+    { echo "generation $id $((now + 300000))" && list_units; } >"$units.$id" || return
     touch -r "$units.$id.began" "$units.$id" || return
     mv -f "$units.$id" "$units"
 }
@@ -778,7 +792,7 @@ has_files() {
 # from many groups. $output has a line "WORD STATE" for each word that has a state:
 #
 #   systemd               changes when systemd is reloaded, and at a boot
-#   units                 changes with any unit, and every five minutes
+#   units                 changes with any unit, except a login session
 #   unit=NAME, up=NAME    the state of that unit; whether it is started
 #   pid=N                 the process has exited
 #   permit=GROUP          the node has the permit
@@ -886,11 +900,19 @@ read_fields() {
     done
 }
 
-# Reads one request and sends the response. Fails at EOF; a truncated request never runs.
-serve_request() {
-    read_header || return
-    read_fields || return
-    variables=0 as_root=0 input='' key=none value='' part='' IFS=$NL
+# Stores $value in a variable of its own, and sets $reference to the shell code that expands that variable.
+store_value() {
+    value_count=$((value_count + 1))
+    eval "value_$value_count=\$value"
+    value_names="$value_names value_$value_count"
+    reference="\"\$value_$value_count\""
+}
+
+# Parses $fields. Sets $references to shell code that expands to the assignments and then the arguments, and contains
+# only the $value_names. Appending each value to "$@" would copy all earlier values, which may be long scripts.
+parse_fields() {
+    variables=0 as_root=0 value_count=0 value_names='' references=''
+    key=none value='' part='' IFS=$NL
     set -f
     for line in $fields; do
         # A long value is collected in parts, because each assignment copies all of it.
@@ -907,9 +929,13 @@ serve_request() {
         case $key in
         env | secret)
             variables=$((variables + 1))
-            set -- "$value" "$@"
+            store_value
+            references="$reference $references"
             ;;
-        arg | token) set -- "$@" "$value" ;;
+        arg | token)
+            store_value
+            references="$references $reference"
+            ;;
         user) as_root=1 ;;
         none) [ -z "$value" ] || return ;;
         *) return 1 ;;
@@ -918,6 +944,16 @@ serve_request() {
     done
     set +f
     unset IFS
+}
+
+# Reads one request and sends the response. Fails at EOF; a truncated request never runs.
+# shellcheck disable=SC2120  # eval sets the arguments
+serve_request() {
+    read_header || return
+    read_fields || return
+    parse_fields || return
+    eval "set -- $references; unset $value_names"
+    input=''
     [ "$input_length" = 0 ] || input=$(head -c "$input_length")
     [ ${#input} = "$input_length" ] || return
     case "$verb $1" in
