@@ -16,12 +16,15 @@ setInterval(() => {
     else server.close();
 }, 1000);
 
-for (let i = 0; i < count; i++) {
+// The streams are opened one after the other, because batond limits the time until a request has arrived.
+function open_next_stream() {
+    if (open === count) return;
     https.get({
         host: "127.0.0.1", port: api, path: "/v1/events", rejectUnauthorized: false, agent: false,
         headers: { Authorization: `Bearer ${process.env.TOKEN}` },
     }, response => {
         open++;
+        open_next_stream();
         response.on("data", part => {
             for (let at = part.indexOf("\nevent: "); at >= 0; at = part.indexOf("\nevent: ", at + 8)) events++;
         });
@@ -30,6 +33,8 @@ for (let i = 0; i < count; i++) {
         process.exit(1);
     });
 }
+open_next_stream();
+
 process.on("SIGUSR1", () => { events = 0; });
 process.on("SIGTERM", () => {
     console.log(`${open} ${count > 0 ? Math.round(events / count) : 0}`);
