@@ -98,6 +98,9 @@ local function run_file(name)
     if not is_shipped then
         guard_syntax.check(core.where(chunk):gsub(":%d+$", ""), text)
     end
+    if text:find("powershell", 1, true) then
+        require "powershell" -- A function of the file may use it later, when no module can be loaded.
+    end
     table.insert(sources, text)
     local outer = running
     running = text

@@ -74,3 +74,15 @@ return policy { probes = { page = probe.custom { every = 60, rise = 1, run = fun
 end } } }
 END
 simulate >output <<<'return scenario "1 MiB of JSON" { expect.logged "page unknown → ok", ends(10) }' || fail "$(cat output)"
+
+configure - <<'END'
+return policy { probes = { quoted = probe.custom { rise = 1, run = function()
+    return powershell.quote "it's" == "'it''s'"
+end } } }
+END
+simulate >output <<'END' || fail "$(cat output)"
+return scenario "a function of a Linux group uses the module powershell" {
+    expect.logged "quoted unknown → ok",
+    ends(10),
+}
+END
