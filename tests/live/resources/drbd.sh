@@ -7,6 +7,8 @@ lab_enter kernel "$@"
 lab_load manual
 LAB_SERVERS=(server01 server02) LAB_AT=controller
 lab_load services/postgresql
+# shellcheck disable=SC2034  # for the lab
+SERVICE_UNITS=("postgresql@$POSTGRESQL_VERSION-main.service")
 lab_machines
 
 example() { manual_example baton-drbd.7 "$@" | sed "s,/dev/vdb,/dev/ubdb,; s/\<15\>/$POSTGRESQL_VERSION/g"; }
