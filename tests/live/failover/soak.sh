@@ -113,7 +113,7 @@ disable_flow_control() { lab_on "$1" postconf -e in_flow_delay=0 && lab_on "$1" 
 LAB_CLIENT_EVERY_MS=500
 lab_up mail
 require "Postfix's flow control is off" lab_each disable_flow_control
-lab_guard every=0.2 timeout=2 fall=20 share_every=0.2 restarts=0 failback_after=4 fence=hook
+lab_guard every=0.2 quiet_every=0 timeout=2 fall=20 share_every=0.2 restarts=0 failback_after=4 fence=hook
 check "no probe is left out at the start" check_probe_rate
 
 # Library caches and probe histories grow at first, so the first fifth of the run is not measured.
