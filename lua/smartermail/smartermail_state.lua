@@ -247,17 +247,28 @@ function state.uses_share(ctx)
     return true, ctx.in_use
 end
 
---- Returns true if the standby's licence step is over. step_state, a global of baton-migrate, reads the record.
-function state.is_standby_licensed()
-    local recorded = step_state "licence-standby"
+-- step_state, a global of baton-migrate, reads the record.
+local function is_step_over(name)
+    local recorded = step_state(name)
     return recorded == "done" or recorded == "skipped"
+end
+
+--- Returns true if the standby's licence step is over.
+function state.is_standby_licensed()
+    return is_step_over "licence-standby"
+end
+
+-- Returns true if Baton has made or checked the switch. Until then, a running service may still use the local disk.
+local function is_switch_trusted(ctx)
+    return is_step_over "failover-checked" or state.read_failover_json(ctx) == false
 end
 
 --- Returns true if the primary need not be stopped again. A run that is interrupted after the switch restarts it from
 --- the share, although the standby has yet to run for its licence.
 function state.may_primary_run(ctx)
     local ok, why = state.uses_share(ctx)
-    if ok and step_state "system-files" == "done" and not state.is_standby_licensed() then
+    local awaits_licence = ok and step_state "system-files" == "done" and not state.is_standby_licensed()
+    if awaits_licence and is_switch_trusted(ctx) then
         return false, ctx.standby.name .. " has yet to run for its licence"
     end
     return ok, why

@@ -111,6 +111,9 @@ given_up() {
     ok "that mail is still there" is 'return at [[C:\SmarterMail\Domains\a.test\2.grp]]' "mail of the next day"
     change 'set_failover(true)'
     ok "a service that may have its old settings is found" runs_until migrate "may have read its old settings"
+    change 'lab.server01.services.MailService.status = "Stopped"'
+    ok "after its stop, the newer mail is found" runs_until migrate 'SmarterMail has written to C:\SmarterMail'
+    ok "and nothing starts from the share without that mail" is 'return lab.server01.services.MailService.status' Stopped
 }
 
 $part
