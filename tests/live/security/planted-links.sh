@@ -37,19 +37,19 @@ start_daemon() { # CONFIGURATION
 }
 
 cp -R "$tree/lua" "$tree/policies" "$tree/tests/unit/tools/migrate/setup.lua" . && chmod -R a+rX,go-w .
-configure() { # FILE POLICY [ELEMENT]
+configure() { # FILE POLICY LOGIN [ELEMENT]
     cat >"$1" <<END
-<baton>${3:-}<state directory="$state"/><control socket="$work/home/run/sock"/><lua directory="$work/lua"/>
+<baton>${4:-}<state directory="$state"/><control socket="$work/home/run/sock"/><lua directory="$work/lua"/>
 <log to="stderr"/><api port="$((12000 + $$ % 20000))"/>
 <group name="demo"><share path="$work/share"/>$2
-<node name="server01" address="127.0.0.1" priority="1"><local/></node>
+<node name="server01" address="127.0.0.1" priority="1">$3</node>
 <node name="server02" address="127.0.0.2" priority="2"><ssh port="1"/></node></group></baton>
 END
 }
 generic='<resources><unit name="planted-links.service"/></resources><policy file="policies/default.lua"/>'
-configure baton.xml "$generic" '<daemon user="nobody"/>'
-configure root.xml "$generic"
-configure setup.xml '<policy file="setup.lua"/>'
+configure baton.xml "$generic" '<ssh port="1"/>' '<daemon user="nobody"/>'
+configure root.xml "$generic" '<local/>'
+configure setup.xml '<policy file="setup.lua"/>' '<local/>'
 
 # ---- Without an attack: the commands work, and leave only files of the user ----
 
