@@ -1,5 +1,6 @@
 #!/bin/bash
 # In an idle pool, etcd, the servers' logs and their files must not grow. etcd must pass the readiness checks.
+# The test needs a quiet machine: when requests have to wait, batond opens a further session, which the server logs.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"
