@@ -4,7 +4,8 @@
 # shellcheck disable=SC2317  # The parts are called by their names.
 # shellcheck source=tests/live/support/windows-test
 . "$(dirname "$0")/../support/windows-test" "$@"
-in_parts stop_pending ports_open_late host_name recovery_action reboot slow_stop dead_peer cold_powershell web_mail
+# cold_powershell starts PowerShell during its failover. Beside eight other pairs of hosts, that alone takes a minute.
+in_parts stop_pending ports_open_late host_name recovery_action reboot slow_stop dead_peer web_mail --then cold_powershell
 hosts_start && hosts_as_documented && change 'lab.open_ports()' || exit 1
 
 guard() {
