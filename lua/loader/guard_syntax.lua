@@ -16,8 +16,10 @@ local function skip_quoted(text, at)
     return quoted and at + #quoted - 1
 end
 
--- Returns the text without comments and with empty strings. All lines keep their numbers.
-local function strip_quoted(text)
+--- Returns the text without comments and with empty strings. All lines keep their numbers.
+---@param text string  valid Lua
+---@return string code
+function guard_syntax.strip_quoted(text)
     text = text:gsub("\\[\\\"']", "")
     local parts, from = {}, 1
     for at in text:gmatch "()[\"'[-]" do
@@ -78,11 +80,10 @@ local function is_tested(code, first, after)
     return word_before == "not" or tables.contains({ "and", "then" }, word_after)
 end
 
---- Raises an error with file and line if the text uses a guard as a truth value.
+--- Raises an error with file and line if the code uses a guard as a truth value.
 ---@param file string
----@param text string  valid Lua
-function guard_syntax.check(file, text)
-    local code = strip_quoted(text)
+---@param code string  from guard_syntax.strip_quoted
+function guard_syntax.check(file, code)
     local bindings = count_bindings(code)
     local variables = find_variables(code, bindings)
     for first, name, after in code:gmatch "()([%w_.:]+)()" do

@@ -88,6 +88,15 @@ end
 
 -- Modules and bases --------------------------------------------------------------------------------------------
 
+-- Loads the public modules among the words of a file. Its functions may use them later, when no file can be read.
+local function load_public_modules(words)
+    for word in words do
+        if PUBLIC[word] then
+            require(word)
+        end
+    end
+end
+
 -- Runs a file. Returns true and its result, or false if there is no such file.
 local function run_file(name)
     local chunk, text = core.load(name, make_environment())
@@ -96,10 +105,10 @@ local function run_file(name)
     end
     local is_shipped = name and name:find "^policies/"
     if not is_shipped then
-        guard_syntax.check(core.where(chunk):gsub(":%d+$", ""), text)
-    end
-    if text:find("powershell", 1, true) then
-        require "powershell" -- A function of the file may use it later, when no module can be loaded.
+        local code = guard_syntax.strip_quoted(text)
+        guard_syntax.check(core.where(chunk):gsub(":%d+$", ""), code)
+        load_public_modules(code:gsub("%.%.", " "):gmatch "%f[%w_.:][%w_]+")
+        load_public_modules(text:gmatch "require[%s(]*[\"']([%w_]+)")
     end
     table.insert(sources, text)
     local outer = running
