@@ -256,16 +256,24 @@ struct world_request {
 /* Returns the change that an I/O request declares ("service.stop"), or NULL if it declares none. */
 static inline const char *world_request_effect(const struct world_request *request)
 {
-    return request->kind == WORLD_EXEC   ? request->u.exec.effect
-           : request->kind == WORLD_HTTP ? request->u.http.effect
-                                         : NULL;
+    if (request->kind == WORLD_EXEC) {
+        return request->u.exec.effect;
+    }
+    if (request->kind == WORLD_HTTP) {
+        return request->u.http.effect;
+    }
+    return NULL;
 }
 
 static inline const char *world_request_query(const struct world_request *request)
 {
-    return request->kind == WORLD_EXEC   ? request->u.exec.query
-           : request->kind == WORLD_HTTP ? request->u.http.query
-                                         : NULL;
+    if (request->kind == WORLD_EXEC) {
+        return request->u.exec.query;
+    }
+    if (request->kind == WORLD_HTTP) {
+        return request->u.http.query;
+    }
+    return NULL;
 }
 
 /* Returns the name of the node or fence host that executes the request, or NULL if none does. */
@@ -274,10 +282,16 @@ static inline const char *world_request_node(const struct world_request *request
     if (request->kind == WORLD_EXEC && request->u.exec.host != NULL) {
         return request->u.exec.host;
     }
-    return request->kind == WORLD_EXEC            ? request->u.exec.node
-           : request->kind == WORLD_ADDRESS       ? request->u.address.node
-           : request->kind == WORLD_FENCING_TOKEN ? request->u.fencing_token.node
-                                                  : NULL;
+    if (request->kind == WORLD_EXEC) {
+        return request->u.exec.node;
+    }
+    if (request->kind == WORLD_ADDRESS) {
+        return request->u.address.node;
+    }
+    if (request->kind == WORLD_FENCING_TOKEN) {
+        return request->u.fencing_token.node;
+    }
+    return NULL;
 }
 
 /* Error details (with WORLD_UNKNOWN) for requests that a node has refused to run. */

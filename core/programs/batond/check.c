@@ -247,12 +247,6 @@ static void check_unprivileged(const char *file, const char *node)
     }
 }
 
-/* True if the group is to be checked. A reload checks only the groups of this daemon. */
-static bool should_check_group(const struct check *check, const struct config_group *group)
-{
-    return check->for_reload ? group->enabled : group->enabled;
-}
-
 /* Warns only of the certificate that expires first, because the groups share most certificates. */
 static void check_certificates(const struct check *check)
 {
@@ -262,7 +256,7 @@ static void check_certificates(const struct check *check)
     int i;
 
     for (i = 0; i < config->n_groups; i++) {
-        if (should_check_group(check, &config->group[i])) {
+        if (config->group[i].enabled) {
             certificate_expiry_check(expiry, &config->group[i], &result);
             first = result.outcome == GROUP_FAIL && result.ends_ms < first.ends_ms ? result : first;
         }
@@ -284,7 +278,7 @@ static void check_group(
 
     if (load_policy(check, group, &site, &policy, &error) != BATON_OK) {
         append_error(all, &error);
-    } else if (should_check_group(check, group)) {
+    } else if (group->enabled) {
         if (needs_lint(check, group, policy)) {
             print_warnings(check, group, policy);
         }
