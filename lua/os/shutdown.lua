@@ -6,6 +6,7 @@
 local remote    = require "remote"
 local signing   = require "signing"
 local stop_list = require "stop_list"
+local tables    = require "tables"
 
 local shutdown = {}
 
@@ -90,19 +91,25 @@ function shutdown.read_note(reader, node)
     return result.out:match "^[%w-]+"
 end
 
---- Returns shell code that passes the text to a function of shutdown/files.sh.
----@param call string  such as "store_on_disk stop"
----@param text string
----@return string
-function shutdown.format_file(call, text)
-    return call .. " <<'END_OF_BATON_FILE'\n" .. text .. "\nEND_OF_BATON_FILE"
+-- Returns shell code that stores files. Both arguments map names to texts; the files `on_disk` survive a boot.
+local function format_files(in_memory, on_disk)
+    local words = { "store_in_memory" }
+    for _, files in ipairs { in_memory, on_disk } do
+        for name, text in pairs(files) do
+            table.insert(words, name)
+            table.insert(words, remote.quote(text))
+        end
+    end
+    local disk_names = table.concat(tables.list_keys(on_disk), " ")
+    return table.concat({ HEADER, FILES, table.concat(words, " "), "store_on_disk " .. disk_names }, "\n")
 end
 
 --- Returns shell code that stores the scripts of the shutdown unit and the watcher. It contains the signing key.
 ---@param list ResourceList
 ---@param node Node
+---@param more? table<string, string>  the texts of further files that survive a boot, by name
 ---@return string
-function shutdown.format_store_script(list, node)
+function shutdown.format_store_script(list, node, more)
     local resources = list:list_started(node, group.share ~= nil)
     local listeners = {}
     if group.share then
@@ -114,14 +121,8 @@ function shutdown.format_store_script(list, node)
         note = ("set -- write %s\nexec <key\n%s"):format(remote.quote(get_note_path(node)), NOTE)
     end
     local revoke = 'case $1 in stop | kill) revoke_permit "$group" ;; esac\n'
-    return table.concat({
-        HEADER,
-        FILES,
-        shutdown.format_file("store_in_memory key", signing.get_key():match "%x+"),
-        shutdown.format_file("store_in_memory note", note),
-        shutdown.format_file("store_on_disk stop", HEADER .. revoke .. (script or "exit 1")),
-        shutdown.format_file("store_on_disk shut-down", HEADER .. ON_STOP),
-    }, "\n")
+    local on_disk = { stop = HEADER .. revoke .. (script or "exit 1"), ["shut-down"] = HEADER .. ON_STOP }
+    return format_files({ key = signing.get_key():match "%x+", note = note }, tables.merge(on_disk, more or {}))
 end
 
 --- Runs a script that changes only Baton's own files. It is sent on stdin, where other users can't read it. Waits.

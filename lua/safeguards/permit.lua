@@ -180,10 +180,11 @@ local function install(list, node, change, stamp, timeout)
     local script = table.concat({
         ("set -- %s %s %s"):format(remote.quote(group.name), change, remote.quote(stamp)),
         CHANGE,
-        shutdown.format_store_script(list, node),
-        shutdown.format_file("store_on_disk rescue", rescue.format_script(list)),
-        shutdown.format_file("store_on_disk units", units),
-        shutdown.format_file("store_on_disk baton-node", "#!/bin/sh\n# Written by Baton.\n" .. REMOVE .. COMMAND),
+        shutdown.format_store_script(list, node, {
+            rescue = rescue.format_script(list),
+            units = units,
+            ["baton-node"] = "#!/bin/sh\n# Written by Baton.\n" .. REMOVE .. COMMAND,
+        }),
         "units=" .. remote.quote(units),
         "required=" .. remote.quote(table.concat(list_required_units(list), " ")),
         PREPARE,

@@ -3,6 +3,11 @@
 # Installs the node command, and the drop-ins for the group's $units. The units in $required are never disabled.
 # Prints "permanent" if a boot can start nothing of those units.
 
+drop_in_text="# Written by Baton. This unit starts only on the server that owns the group $group.
+[Unit]
+Documentation=man:baton-nodes(7)
+ConditionPathExists=$PERMITS/$group"
+
 install_drop_in() {
     drop_in=$root/systemd/system/$1.d/$DROP_IN
     if ! read_drop_in "$drop_in"; then
@@ -14,12 +19,7 @@ install_drop_in() {
     else
         echo always >reload
     fi
-    write_file "$drop_in" 644 <<END
-# Written by Baton. This unit starts only on the server that owns the group $group.
-[Unit]
-Documentation=man:baton-nodes(7)
-ConditionPathExists=$PERMITS/$group
-END
+    write_file "$drop_in" 644 "$drop_in_text" || exit 1
     watch_file "$drop_in" "$1"
 }
 
@@ -54,7 +54,10 @@ lacks_drop_in() {
 }
 
 if [ -w /usr/local/sbin ]; then
-    (copy_file baton-node /usr/local/sbin/baton-node 755) || failed=true
+    if ! is_same_file baton-node /usr/local/sbin/baton-node; then
+        command_text=$(cat baton-node) || exit 1
+        write_file /usr/local/sbin/baton-node 755 "$command_text" || failed=true
+    fi
     watch_file /usr/local/sbin/baton-node command
 fi
 

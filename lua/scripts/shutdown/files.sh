@@ -1,34 +1,30 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154,SC2034  # follows permit/common.sh; shutdown.lua sets $group and $unit
-# Enters the directory of the group's shutdown unit, and defines the functions that write Baton's files. They exit on an
-# error. If /etc is read-only, /run takes its place until the next boot.
+# Enters the directory of the group's shutdown unit, and defines the functions that write Baton's files. They exit if
+# /run can't be written. If /etc is read-only, /run takes its place until the next boot.
 controls_systemd || exit 0
 root=/etc
 [ -w /etc/systemd/system ] || root=/run
 umask 022
 failed=false
 stored=$root/baton-node/$group
-if [ ! -d "/run/$unit/files" ] || [ ! -d "$stored" ]; then
-    (umask 077 && mkdir -p "/run/$unit/files" "$stored")
-fi
+(umask 077 && mkdir -p "/run/$unit/files" "/run/$unit/new.$$" "$stored")
 cd "/run/$unit" || exit 1
 
-# write_file PATH MODE: replaces the file by stdin. A power cut must not leave an empty file.
-write_file() {
-    if [ ! -d "${1%/*}" ]; then
-        mkdir -p "${1%/*}" || exit 1
-    fi
-    new=$(mktemp "${1%/*}/.baton-XXXXXX") || exit 1
-    if ! { cat >"$new" && chmod "$2" "$new" && sync "$new" && mv -f "$new" "$1" && sync "${1%/*}"; }; then
-        rm -f "$new"
-        exit 1
-    fi
-}
+is_same_file() { [ -e "$2" ] && cmp -s "$1" "$2" 2>/dev/null; }
 
-# copy_file SOURCE PATH MODE
-copy_file() {
-    if [ ! -e "$2" ] || ! cmp -s "$1" "$2" 2>/dev/null; then
-        write_file "$2" "$3" <"$1"
+# write_file PATH MODE TEXT: replaces the file if it differs. A power cut must not leave an empty file.
+write_file() {
+    if [ -e "$1" ] && [ "$(cat "$1")" = "$3" ]; then
+        return 0
+    fi
+    if [ ! -d "${1%/*}" ]; then
+        mkdir -p "${1%/*}" || return
+    fi
+    new=$(mktemp "${1%/*}/.baton-XXXXXX") || return
+    if ! { printf '%s\n' "$3" >"$new" && chmod "$2" "$new" && sync "$new" && mv -f "$new" "$1" && sync "${1%/*}"; }; then
+        rm -f "$new"
+        return 1
     fi
 }
 
@@ -40,16 +36,39 @@ watch_file() {
     fi
 }
 
-# store_in_memory NAME: stores stdin in the current directory, which only root can enter.
+# store_in_memory NAME TEXT…: replaces those files in the current directory, which only root can enter. Call it once.
 store_in_memory() {
-    cat >"$1.$$" || exit 1
-    mv -f "$1.$$" "$1" || exit 1
+    while [ $# -gt 0 ] && printf '%s\n' "$2" >"new.$$/$1"; do
+        shift 2
+    done
+    if [ $# -gt 0 ] || ! mv -f "new.$$"/* .; then
+        rm -rf "new.$$"
+        exit 1
+    fi
+    rmdir "new.$$"
 }
 
-# store_on_disk NAME: also keeps a copy for the next boot. If that fails, it only sets $failed: a full disk must not
-# keep a watcher from being armed.
+# copy_to_disk NAME…: like write_file, for several files in $stored.
+copy_to_disk() {
+    new=$stored/.baton-$$
+    (
+        umask 077
+        mkdir -p "$new" && cp "$@" "$new" && sync "$new"/* && mv -f "$new"/* "$stored" && sync "$stored"
+    ) || failed=true
+    rm -rf "$new"
+}
+
+# store_on_disk NAME…: keeps and watches a copy of those files for the next boot. If that fails, it only sets $failed: a
+# full disk must not keep a watcher from being armed.
+# shellcheck disable=SC2086  # lists
 store_on_disk() {
-    store_in_memory "$1"
-    (copy_file "$1" "$stored/$1" 600) || failed=true
-    watch_file "$stored/$1" "$1"
+    changed='' copies=''
+    for name; do
+        copies="$copies $stored/$name"
+        is_same_file "$name" "$stored/$name" || changed="$changed $name"
+    done
+    if [ -n "$changed" ]; then
+        copy_to_disk $changed
+    fi
+    ln -sf $copies files/ || exit 1
 }

@@ -3,8 +3,7 @@
 # Installs and starts the shutdown unit. A unit stops before the units in its After=. With default dependencies,
 # multi-user.target would wait for all of those. A transient unit of version 2.0 has the same name and runs the same
 # script, so it stays until the next boot. A failure must not keep the drop-ins from being installed.
-store_in_memory service <<END
-# Written by Baton.
+unit_text="# Written by Baton.
 [Unit]
 Description=Hand $group over to another node at shutdown
 Documentation=man:baton-nodes(7)
@@ -18,7 +17,7 @@ After=systemd-logind.service systemd-user-sessions.service docker.service batond
 [Service]
 Type=oneshot
 RemainAfterExit=yes
-Environment="PATH=$PATH" "HOME=${HOME:-/root}"
+Environment=\"PATH=$PATH\" \"HOME=${HOME:-/root}\"
 RuntimeDirectory=$unit
 RuntimeDirectoryMode=0700
 RuntimeDirectoryPreserve=yes
@@ -28,11 +27,10 @@ ExecStop=/bin/sh ./shut-down
 TimeoutStopSec=330
 
 [Install]
-WantedBy=multi-user.target
-END
+WantedBy=multi-user.target"
 unit_file=$root/systemd/system/$unit.service
 boot_link=$root/systemd/system/multi-user.target.wants/$unit.service
-(copy_file service "$unit_file" 644) || failed=true
+write_file "$unit_file" 644 "$unit_text" || failed=true
 if [ ! -e "$boot_link" ]; then
     if ! mkdir -p "${boot_link%/*}" || ! ln -sfn "$unit_file" "$boot_link"; then
         failed=true
