@@ -26,7 +26,10 @@ local function parse_address(text)
         table.insert(bytes, number >> 8)
         table.insert(bytes, number & 255)
     end
-    return #bytes == 16 and bytes or nil
+    if #bytes ~= 16 then
+        return nil
+    end
+    return bytes
 end
 
 local function is_in_network(address, network, bits)

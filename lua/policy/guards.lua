@@ -134,8 +134,11 @@ function guards.service_down_for(s)
         if not down then
             return false, "the service is not down"
         elseif down >= s then
-            return true, ("the service has been down for %s%s"):format(seconds(down),
-                group.active_node and format_health_reason(group.active_node) or "")
+            local reason = "the service has been down for " .. seconds(down)
+            if group.active_node then
+                reason = reason .. format_health_reason(group.active_node)
+            end
+            return true, reason
         end
         return false, ("the service has been down for %s of %s"):format(seconds(down), seconds(s)), s - down
     end

@@ -91,8 +91,10 @@ fi
 %postun
 systemctl daemon-reload || :
 # A batond that does not start would leave the service unguarded.
-if [ "$1" -ge 1 ] && { [ ! -e /etc/baton/baton.xml ] || batond --config /etc/baton/baton.xml --check >/dev/null; }; then
-    systemctl try-restart batond.service || :
+if [ "$1" -ge 1 ]; then
+    if [ ! -e /etc/baton/baton.xml ] || batond --config /etc/baton/baton.xml --check >/dev/null; then
+        systemctl try-restart batond.service || :
+    fi
 fi
 
 %files

@@ -705,7 +705,8 @@ are_units_current() {
 # The file gets the time at which the listing began, so that a change during the listing makes it expire.
 write_units() {
     true >"$units.$id.began" || return
-    { echo "generation $id $((now + 300000))" && list_units; } >"$units.$id" || return
+    echo "generation $id $((now + 300000))" >"$units.$id" || return
+    list_units >>"$units.$id" || return
     touch -r "$units.$id.began" "$units.$id" || return
     mv -f "$units.$id" "$units"
 }

@@ -560,7 +560,11 @@ for name, state in pairs(host.states) do
 end
 
 local function parse_expected_node(fields, what, fn)
-    fields.node = what == "nobody" and NOBODY or parse_node(what, fn)
+    if what == "nobody" then
+        fields.node = NOBODY
+    else
+        fields.node = parse_node(what, fn)
+    end
 end
 
 local function set_expected_text(fields, what, fn)
@@ -642,7 +646,8 @@ function api.step(...)
     check_boolean(given.ends, "ends")
     return new_scenario_item("step", { step = name, step_node = parse_optional(parse_node, given.on, "step: on"),
         nth = parse_optional(check_integer, given.nth, "step: nth", 1) or 1,
-        when = given.ends and STEP_ENDS or STEP_BEGINS, at_ms = parse_optional(parse_time, given.after, "after") or 0 })
+        when = given.ends and STEP_ENDS or STEP_BEGINS,
+        at_ms = parse_optional(parse_time, given.after, "after") or 0 })
 end
 
 function api.at(when, ...)
