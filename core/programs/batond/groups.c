@@ -263,11 +263,8 @@ static void log_stray_folder(void *daemon, const char *folder, const char *text)
 enum baton_err daemon_start_groups(struct daemon *daemon, struct baton_error *error)
 {
     const struct config *config = daemon->config->config;
-    enum baton_err err = BATON_OK;
+    enum baton_err err = check_policy_files(config, error);
 
-    if (err == BATON_OK) {
-        err = check_policy_files(config, error);
-    }
     hook_folders_find_stray(config, NULL, log_stray_folder, daemon);
     if (err == BATON_OK && config->pool != NULL && !daemon->setup.shadow) {
         pool_mode_new(daemon);
