@@ -133,7 +133,8 @@ any_service() {
     ok "an unknown service is refused" refuses "server01 has no service Nothing" --unit Nothing
     require "any service, without NLB" new --unit 'SQL Server (ERP)' --address 127.0.0.100 --take-over
     ok "the group has an <address> resource, as on Linux" has '<address ip="127.0.0.100/8" interface="Ethernet"/>'
-    ok "the group has the service and its port" has '<service name="MSSQL$ERP" port="1433"/>'
+    ok "the group has the service and its port, with the banner that the model sends" \
+        has '<service name="MSSQL$ERP" port="1433" expect="220"/>'
     ok "a drill" run_baton drill MSSQL --wait
     change 'lab.log, lab.server01.faults["start-service"] = {}, "denied" lab.crash(lab.server01, "MSSQL$ERP")'
     ok "a service that can't be restarted moves, with its address" wait_for 180 has_changed \
