@@ -102,7 +102,10 @@ printf '[Socket]\nListenStream=/run/redis.sock\n[Install]\nWantedBy=sockets.targ
 process=$(lab_on server01 systemctl show -p MainPID redis-server)
 check "--yes does not take over a running service" refuses 2 --take-over "${flags[@]}" --yes
 check "a port that does not answer is refused" refuses 1 "port 81 does not answer" "${flags[@]}" --port 81 --take-over --yes
+# Until Baton has added the new address, the client can't see the service that already runs.
+lab_event cut client server01
 require "--take-over adopts the running service" ends 0 "redis-server is ready for a failover" "${flags[@]}" --share "$LAB_SHARE" --take-over --yes
+lab_event reconnect
 check "... it says that there is no fence" grep -F "The group has no fence" "$LAB_DIR/said"
 check "... server01 serves alone" serves server01 server02
 check "... by the same process" test "$(lab_on server01 systemctl show -p MainPID redis-server)" = "$process"
