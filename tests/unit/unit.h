@@ -44,6 +44,9 @@ struct unit_fixture {
     TEST_AGAIN(name, count)                                                                        \
     static void name(int _i __attribute__((unused)))
 
+/* Defines a test that the suite "quick" leaves out. List its program in the suite "models". */
+#define LONG_TEST(name) TEST_EACH(name, getenv("BATON_TEST_ALL") != NULL ? 1 : 0)
+
 /* Registers an earlier test again, with the current fixture. */
 #define TEST_AGAIN(name, count)                                                                    \
     UNIT_AT_START(__COUNTER__, unit_add_test(&(TTest){#name, name, __FILE__, __LINE__}, count))

@@ -27,7 +27,8 @@ local mail = systemd.unit { set.unit, port = smartermail.mail_ports(set)[1], sha
 -- A service that is bound to the floating address can't start without it, unless the sysctl
 -- net.ipv4.ip_nonlocal_bind allows that.
 local resources = address.floating()
-table.insert(resources, set.order == "address-first" and #resources + 1 or 1, mail)
+local position = set.order == "address-first" and #resources + 1 or 1
+table.insert(resources, position, mail)
 
 -- The other probes, the remediation and the transitions are those of default.lua.
 return policy(smartermail.with_tools {

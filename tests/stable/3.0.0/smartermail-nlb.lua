@@ -44,12 +44,16 @@ local mail = windows.service { set.service, port = port, shared_port = set.share
 } }
 
 -- Start-WebAppPool, Stop-WebAppPool
-local web = set.pool ~= "" and iis.pool { set.pool, probes = { web = smartermail.web_probe(set) } } or nil
+local web
+if set.pool ~= "" then
+    web = iis.pool { set.pool, probes = { web = smartermail.web_probe(set) } }
+end
 
 -- $StartPrimary and $StartSecondary: the NLB node, the service, the pool.
 -- $StopPrimary and $StopSecondary:   the NLB node, the pool, the service. Baton proves each stop before any start.
 local resources = { mail, web }
-table.insert(resources, set.order == "nlb-first" and 1 or #resources + 1, cluster)
+local position = set.order == "nlb-first" and 1 or #resources + 1
+table.insert(resources, position, cluster)
 
 return policy(smartermail.with_tools {
     resources = resources,

@@ -195,7 +195,7 @@ TEST(anonymous_requests_do_not_throttle_a_valid_token)
 }
 
 /* Applies to authenticated clients too: an idle connection must not lock out new clients. */
-TEST(idle_connection_is_evicted_at_the_connection_limit)
+LONG_TEST(idle_connection_is_evicted_at_the_connection_limit)
 {
     struct bufferevent *idle[API_CONNECTIONS_MAX], *late;
     const char *token = make_token("otto");
@@ -541,7 +541,7 @@ TEST_EACH(dripping_bytes_does_not_extend_the_deadline, COUNT(listeners))
     wait_for_close(stream);
 }
 
-TEST(anonymous_requests_do_not_keep_a_place_at_the_connection_limit)
+LONG_TEST(anonymous_requests_do_not_keep_a_place_at_the_connection_limit)
 {
     struct bufferevent *busy = connect_tls(), *others[API_CONNECTIONS_MAX - 1];
 

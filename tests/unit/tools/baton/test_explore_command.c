@@ -167,7 +167,7 @@ TEST(nothing_found_is_exit_0_and_no_file)
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down, .wide = true)
 
-TEST(fence_hook_without_a_program_gives_a_warning)
+LONG_TEST(fence_hook_without_a_program_gives_a_warning)
 {
     static const char policy[] = SOURCE_DIR "/" SOUND_POLICY;
     static const char scenario[] = SOURCE_DIR "/tests/scenario/planned-move.lua";
@@ -206,7 +206,7 @@ TEST(start_hook_without_a_program_gives_a_warning)
     ck_assert_msg(strstr(err, warning) == NULL, "%s", err);
 }
 
-TEST(the_output_is_the_same_for_any_number_of_workers)
+LONG_TEST(the_output_is_the_same_for_any_number_of_workers)
 {
     static char first[65536];
 
