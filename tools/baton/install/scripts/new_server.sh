@@ -150,8 +150,9 @@ list_used_endpoints() {
 # Prints the services in the package of a unit.
 list_package_units() {
     file=$(systemctl show --value -p FragmentPath -- "$1")
+    [ -n "$file" ] || return 0
     {
-        grep -lxF -- "$file" /var/lib/dpkg/info/*.list | xargs -r cat
+        dpkg-query --search -- "$file" | sed -n 's/^\([^ ]*\): .*/\1/p' | xargs -r dpkg-query --listfiles
         rpm -qlf "$file"
     } 2>/dev/null | grep -o '[^/]*\.service$'
 }
