@@ -16,6 +16,8 @@ local PUBLIC = tables.to_set { "address", "commands", "container", "dovecot", "d
     "settings", "setup", "smartermail", "systemd", "tables", "windows" }
 local SHIPPED = tables.to_set { "default", "postfix-floating-ip", "smartermail-linux", "smartermail-nlb" }
 
+local QUOTED_WORD = "[\"'[]([%w_]+)[\"'%]]"
+
 local core                -- the host's primitives
 local builtins = {}       -- the globals that every file sees
 local is_builtin          -- the set of their names
@@ -107,8 +109,8 @@ local function run_file(name)
     if not is_shipped then
         local code = guard_syntax.strip_quoted(text)
         guard_syntax.check(core.where(chunk):gsub(":%d+$", ""), code)
-        load_public_modules(code:gsub("%.%.", " "):gmatch "%f[%w_.:][%w_]+")
-        load_public_modules(text:gmatch "require[%s(]*[\"']([%w_]+)")
+        load_public_modules(code:gmatch "[%w_]+")
+        load_public_modules(text:gmatch(QUOTED_WORD))
     end
     table.insert(sources, text)
     local outer = running

@@ -7,7 +7,7 @@ RESOURCES="<unit name='db.service' port='5432'/>"
 modules=$(sed -n '/^local PUBLIC/,/}/p' "$root/lua/loader/policy_loader.lua" | grep -o '"[a-z_]*"' | tr -d '"')
 [ -n "$modules" ] || fail "policy_loader.lua lists no public modules"
 
-for form in '%s' 'require "%s"'; do
+for form in '%s' '_G.%s' 'require "%s"' 'require [[%s]]'; do
     # shellcheck disable=SC2059,SC2086  # the format is applied to each module
     configure - <<END
 local function use_modules()
