@@ -53,7 +53,7 @@ lacks_drop_in() {
     systemctl show -p DropInPaths -- "$@" | grep -qv -e "$DROP_IN" -e '^$'
 }
 
-if [ -w /usr/local/sbin ]; then
+if is_writable /usr/local/sbin; then
     if ! is_same_file baton-node /usr/local/sbin/baton-node; then
         command_text=$(cat baton-node) || exit 1
         write_file /usr/local/sbin/baton-node 755 "$command_text" || failed=true

@@ -18,7 +18,7 @@ get_guarded_unit() {
 # Debian's PostgreSQL. Links from the units in $2 are omitted.
 list_generated_links() (
     set +f
-    [ -w /etc/systemd/system ] || exit 0
+    is_writable /etc/systemd/system || exit 0
     for link in /run/systemd/generator*/*.*/"$1" /run/systemd/generator*/*.*/"$1.service"; do
         [ -h "$link" ] || continue
         link=${link#/run/systemd/*/}

@@ -39,7 +39,7 @@ enable_units() {
                 rm -f "$link" || return
             fi
         done
-        if [ "$(systemctl is-enabled -- "$name" 2>/dev/null)" = disabled ] && [ -w /etc/systemd/system ]; then
+        if [ "$(systemctl is-enabled -- "$name" 2>/dev/null)" = disabled ] && is_writable /etc/systemd/system; then
             systemctl --quiet --no-reload enable -- "$name" || return
         fi
     done

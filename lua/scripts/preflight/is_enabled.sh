@@ -7,7 +7,7 @@
 is_guarded() {
     case $1 in
     has) [ -s "/etc/systemd/system/$main_unit.d/$DROP_IN" ] ;;
-    gets) controls_systemd && [ -w /etc/systemd/system ] ;;
+    gets) controls_systemd && is_writable /etc/systemd/system ;;
     *) false ;;
     esac
 }

@@ -4,7 +4,7 @@
 # /run can't be written. If /etc is read-only, /run takes its place until the next boot.
 controls_systemd || exit 0
 root=/etc
-[ -w /etc/systemd/system ] || root=/run
+is_writable /etc/systemd/system || root=/run
 umask 022
 failed=false
 stored=$root/baton-node/$group

@@ -9,7 +9,8 @@ units=/etc/systemd/system
 drop_in=$units/records.service.d/50-baton-permit.conf
 has_no_files() { ! on "$1" "find $units /etc/baton-* /usr/local/sbin /run/baton-permit /run/baton-mail-* | grep baton"; }
 
-# server02 begins with a read-only /etc, and with what version 2.0 has left.
+# server02 has BusyBox's shell. It begins with a read-only /etc, and with what version 2.0 has left.
+on server02 'ln -sf "$(command -v busybox)" /usr/bin/sh'
 on server02 "mkdir /run/baton-standby; cd /run/baton-standby; touch mail.group; ln -s mail.group records.service
     systemd-run --quiet --unit baton-mail-shutdown -p RemainAfterExit=yes true
     systemctl --quiet enable records; mount --bind -o ro $units $units"
