@@ -16,6 +16,7 @@ on server02 "mkdir /run/baton-standby; cd /run/baton-standby; touch mail.group; 
     systemctl --quiet enable records; mount --bind -o ro $units $units"
 lab_guard failback=false
 check "the adopted node has the permit" has_permit server01
+await_files server02
 check "a read-only /etc is guarded until the next boot" start_is_skipped server02
 check "... so its unit must not be enabled" grep '^autostart server02 fail' <(lab_preflight)
 check "the files of 2.0 are gone" on server02 'test ! -e /run/baton-standby'

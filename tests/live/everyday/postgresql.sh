@@ -9,6 +9,7 @@ lab_guard fence=hook upgrade_wait=40
 unit=${SERVICE_UNITS[0]}
 
 require "the standby is guarded" wait_for 20 is_barred server02
+await_files server02
 check "a restart on the standby starts nothing" start_is_skipped server02
 check "systemctl status says why" on server02 "systemctl status --full $unit | grep 'ConditionPathExists=/run/baton-permit'"
 check "an upgrade on the standby succeeds" install_debs server02 postgresql

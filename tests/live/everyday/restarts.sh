@@ -8,6 +8,7 @@ lab_each extend_unit Type=simple Environment=SHUTDOWN=5 ExecStart= "ExecStart=/b
 lab_guard
 require "the service's probe has passed" wait_for 30 lab_log_has 'service [a-z]* → ok'
 require "the standby is guarded" wait_for 20 is_barred server02
+await_files server02
 check "a restart on the standby starts nothing" start_is_skipped server02
 for round in 1 2; do
     lab_ask on server01 'systemctl restart records'
