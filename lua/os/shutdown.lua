@@ -93,15 +93,17 @@ end
 
 -- Returns shell code that stores files. Both arguments map names to texts; the files `on_disk` survive a boot.
 local function format_files(in_memory, on_disk)
-    local words = { "store_in_memory" }
+    local lines = { HEADER, FILES }
     for _, files in ipairs { in_memory, on_disk } do
         for name, text in pairs(files) do
-            table.insert(words, name)
-            table.insert(words, remote.quote(text))
+            table.insert(lines, ("stage_file %s <<'END_OF_BATON_FILE'"):format(name))
+            table.insert(lines, text)
+            table.insert(lines, "END_OF_BATON_FILE")
         end
     end
-    local disk_names = table.concat(tables.list_keys(on_disk), " ")
-    return table.concat({ HEADER, FILES, table.concat(words, " "), "store_on_disk " .. disk_names }, "\n")
+    table.insert(lines, "store_in_memory")
+    table.insert(lines, "store_on_disk " .. table.concat(tables.list_keys(on_disk), " "))
+    return table.concat(lines, "\n")
 end
 
 --- Returns shell code that stores the scripts of the shutdown unit and the watcher. It contains the signing key.

@@ -36,15 +36,17 @@ watch_file() {
     fi
 }
 
-# store_in_memory NAME TEXT…: replaces those files in the current directory, which only root can enter. Call it once.
-store_in_memory() {
-    while [ $# -gt 0 ] && printf '%s\n' "$2" >"new.$$/$1"; do
-        shift 2
-    done
-    if [ $# -gt 0 ] || ! mv -f "new.$$"/* .; then
+# stage_file NAME: keeps stdin for store_in_memory.
+stage_file() {
+    if ! cat >"new.$$/$1"; then
         rm -rf "new.$$"
         exit 1
     fi
+}
+
+# Moves the staged files into the current directory, which only root can enter.
+store_in_memory() {
+    mv -f "new.$$"/* . || exit 1
     rmdir "new.$$"
 }
 
