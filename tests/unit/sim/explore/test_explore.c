@@ -115,7 +115,7 @@ static const struct bad {
     /* The engine drops steps of an older epoch and stops unexpected instances, but it sees a
      * probe's side effects on a node only afterwards. */
     {"ignores-the-epoch", 1, EXPLORE_SPLIT_BRAIN, "two nodes serve: server01 and server02",
-     "no split brain"},
+     "two nodes serve"},
     {"fences-the-wrong-node", 1, EXPLORE_LOST_DATA, "server02.power.off was done to server02",
      " in the timeline"},
     /* The engine ends each attempt at its deadline, undoes the start and tries another node. */
