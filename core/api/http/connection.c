@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 
+#include <assert.h>
 #include <event2/buffer.h>
 #include <event2/bufferevent_ssl.h>
 #include <event2/listener.h>
@@ -49,6 +50,7 @@ static void set_listener_enabled(struct api *api, bool room)
 static void remove_connection(struct api_conn *conn)
 {
     DL_DELETE(conn->api->connections, conn);
+    assert(by_stream != NULL); /* it has every connection of the list */
     HASH_DEL(by_stream, conn);
 }
 

@@ -267,7 +267,8 @@ static void describe_impaired(const json_t *group, const json_t *node, struct pr
 static void describe_unrepaired(const json_t *group, const json_t *node, struct problem *problem)
 {
     const char *name = get_string(node, "name"), *why = get_string(node, "unrepaired");
-    const char *end = why[strlen(why) - 1] == '.' ? "" : ".";
+    size_t length = strlen(why);
+    const char *end = length > 0 && why[length - 1] == '.' ? "" : ".";
 
     APPEND(problem->cause, "A failover may fail. %s is unrepaired: %s%s", name, why, end);
     APPEND(

@@ -150,7 +150,7 @@ static void append_manager_fields(
     }
     text_append(out, " restarts=%lld", (long long)report->restarts);
     if (report->runs) {
-        text_append(out, " started=%lld", (long long)(resource->invocation + report->restarts));
+        text_append(out, " started=%lld", (long long)resource->invocation + report->restarts);
     }
     if (resource->script == SIM_SCRIPT_WINDOWS) {
         text_append(out, " start_type=%d", at->has_permit ? 3 : 4); /* Manual, Disabled */
