@@ -258,6 +258,22 @@ static void assess_parts(const struct controller *c, struct controller_service *
     }
 }
 
+/* Returns true if the node has probes of the service's ports, and none of them has a result. */
+static bool is_unprobed(const struct group *g, const struct group_node *n)
+{
+    bool has_probes = false;
+
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        if (is_client_probe(g, n, i) && !g->rules.probe[i].seldom) {
+            if (n->health.probe[i].seen_ms != 0) {
+                return false;
+            }
+            has_probes = true;
+        }
+    }
+    return has_probes;
+}
+
 static void assess_node(const struct controller *c, int node, struct controller_service *service)
 {
     const struct group *g = c->group;
@@ -293,6 +309,10 @@ static void assess_node(const struct controller *c, int node, struct controller_
         assess_parts(c, service);
     }
     assess_infrastructure(g, service);
+    /* The probes that showed an outage are reset when a silent server answers again. */
+    if (c->availability.down && c->availability.server == node && is_unprobed(g, n)) {
+        add_finding(service, SERVICE_IN_DOUBT, "On %s, the service has not answered yet", n->name);
+    }
     if (group_awaits_cure(g, node) && n->health.ok != GROUP_NO) {
         add_finding(
             service, SERVICE_IN_DOUBT, "%s is unrepaired: %s", n->name, n->standing.kept.why);

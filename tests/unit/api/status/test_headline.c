@@ -82,6 +82,8 @@ static const struct {
      {"files is DOWN for", "stopped during a package upgrade; Baton waits for up to 600 s"}},
     {"generic-address", "at(60, cut('server01', 'controller'), cut('server01', 'server02'))", 70, 120,
      {"files may be DOWN for", "server01 does not answer."}},
+    {"generic-address", "at(60, hang_service 'server01', cut('server01', 'controller')), at(75, restore_link('server01', 'controller'))", 72, 82,
+     {"DOWN"}},
     {"generic-address", "at(60, refuse_login 'server01')", 20, 120,
      {"files runs on server01."}},
     {"generic-unit", "at(60, refuse_login 'server01')", 70, 120,
