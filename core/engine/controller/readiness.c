@@ -258,7 +258,7 @@ static void start_check(struct entry *entry)
     run_check(entry);
 }
 
-static int count_running_checks(const struct readiness *readiness, int node)
+int readiness_count_running(const struct readiness *readiness, int node)
 {
     int i, busy = 0;
 
@@ -277,7 +277,7 @@ static void start_queued_checks(struct readiness *readiness)
         int room = entry->item.node == GROUP_NOBODY ? 1 : readiness->at_once;
 
         if (entry->due && !entry->item.busy &&
-            count_running_checks(readiness, entry->item.node) < room) {
+            readiness_count_running(readiness, entry->item.node) < room) {
             start_check(entry);
         }
     }

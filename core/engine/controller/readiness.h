@@ -78,6 +78,8 @@ void readiness_free(struct readiness *readiness);
 
 int readiness_count(const struct readiness *readiness);
 const struct readiness_item *readiness_get_item(const struct readiness *readiness, int index);
+/* Returns the number of checks that run on the node, or with GROUP_NOBODY for the whole group. */
+int readiness_count_running(const struct readiness *readiness, int node);
 
 /* Starts the check at `index`, unless it is already running. */
 void readiness_run_check(struct readiness *readiness, int index);

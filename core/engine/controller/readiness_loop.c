@@ -2,7 +2,8 @@
  * the group for its journal and hooks; no failover decision depends on them.
  *
  * A changed result is accepted only after a second run confirms it, to ignore network glitches. No
- * checks run during a move, so that they don't load the nodes.
+ * checks run during a move, and the rotation runs one at a time on a node, so that they don't load
+ * the nodes.
  *
  * A built-in check of the whole group needs no confirmation, and is repeated every 15 s until it
  * passes. So is any other failed check, once its node has recovered, and otherwise every 30 s. The
@@ -114,7 +115,7 @@ static void on_check_result(
         ready->confirmed[index] = item->outcome;
         if (readiness_summary(ready->checks).asked == count) {
             report_first_round(c, count);
-        } else if (index + 1 == ready->next) {
+        } else {
             arm_timer(c, 0); /* No standby is called ready until the first round has ended. */
         }
     } else if (ready->confirmed[index] != item->outcome && !sure) {
@@ -157,6 +158,25 @@ static int64_t check_interval_ms(const struct controller *c)
     return pause > READY_LEAST_MS ? pause : READY_LEAST_MS;
 }
 
+/* Starts the check unless another one runs on its node. Returns true if it did. */
+static bool try_check(struct readiness *checks, int index)
+{
+    if (readiness_count_running(checks, readiness_get_item(checks, index)->node) > 0) {
+        return false;
+    }
+    readiness_run_check(checks, index);
+    return true;
+}
+
+static void continue_first_round(struct readiness *checks)
+{
+    for (int i = 0; i < readiness_count(checks); i++) {
+        if (!readiness_get_item(checks, i)->asked) {
+            try_check(checks, i);
+        }
+    }
+}
+
 static void on_check_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
@@ -172,15 +192,13 @@ static void on_check_timer(void *arg, uint64_t request, const struct world_resul
     arm_timer(c, check_interval_ms(c));
     if (ready->unconfirmed >= 0) {
         readiness_run_check(ready->checks, ready->unconfirmed);
-        return;
-    }
-    /* A check is not repeated while others wait for their first turn on a busy server. */
-    if (ready->reported || !readiness_get_item(ready->checks, ready->next)->asked) {
-        readiness_run_check(ready->checks, ready->next);
-    }
-    ready->next = (ready->next + 1) % readiness_count(ready->checks);
-    if (ready->hurried > 0) {
-        ready->hurried--;
+    } else if (!ready->reported) {
+        continue_first_round(ready->checks);
+    } else if (try_check(ready->checks, ready->next)) {
+        ready->next = (ready->next + 1) % readiness_count(ready->checks);
+        if (ready->hurried > 0) {
+            ready->hurried--;
+        }
     }
 }
 

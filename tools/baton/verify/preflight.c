@@ -14,7 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define CONCURRENT_CHECKS 8     /* concurrent checks per node; sshd allows ten logins at once */
+#define CONCURRENT_CHECKS 3     /* per node; more make each other time out on a slow server */
 #define DAEMON_MS         30000 /* for batond to repeat the checks of a group */
 
 struct preflight {

@@ -157,6 +157,23 @@ TEST(each_check_runs_soon_after_the_start)
     assert_notices(""); /* readiness at start-up causes no notice */
 }
 
+TEST(slow_checks_do_not_pile_up_on_a_server)
+{
+    policy_lua = "local function slow() sleep(8) return true end\n"
+                 "settings.declare { settle = 1 }\n"
+                 "return policy { extends = false, resources = { require('resource').new {\n"
+                 "  kind = 'test', name = 'service', sim_name = 'service',\n"
+                 "  start = { 'start' }, stop = { 'stop' }, status = { 'status' } } },\n"
+                 "  checks = { check { name = 'a', title = 'a', run = slow },\n"
+                 "    check { name = 'b', title = 'b', run = slow } } }\n";
+    start_controller(6000);
+    for (int second = 0; second < 60; second++) {
+        advance_time(1000);
+        ck_assert_int_le(readiness_count_running(controller_readiness(controller), 0), 1);
+    }
+    ck_assert_int_eq(get_summary().ok, 6);
+}
+
 TEST(each_check_repeats_within_the_period)
 {
     int64_t first_ms;
