@@ -575,6 +575,19 @@ static bool is_token_journalled(const struct run *run, int node)
            group->recorded_seq == group->seq;
 }
 
+/* Returns false for a service that Baton only probes, and so can't start. "" is the main one. */
+static bool is_managed(const struct run *run, const char *service)
+{
+    const struct group *group = run_get_group(run);
+
+    if (service[0] == '\0') {
+        return true;
+    }
+    return group != NULL &&
+           names_find(
+               NAMES_OF(group->rules.resource, group_count_judged(&group->rules)), service) >= 0;
+}
+
 bool fault_list_allows(const struct run *run, const struct scenario_action *action)
 {
     const struct sim *sim = run_get_sim(run);
@@ -588,6 +601,9 @@ bool fault_list_allows(const struct run *run, const struct scenario_action *acti
     }
     if (action->kind == SCENARIO_FAULT && action->fault.kind == SIM_REPLACE) {
         return is_token_journalled(run, action->fault.place - SIM_NODE);
+    }
+    if (action->kind == SCENARIO_FAULT && action->fault.kind == SIM_UPGRADE_SERVICE) {
+        return is_managed(run, action->fault.what); /* The upgrade leaves it stopped for good. */
     }
     return true;
 }

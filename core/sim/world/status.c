@@ -93,6 +93,10 @@ static void format_line(struct sim *sim, struct event *event, char *item, char *
         snprintf(text, size, "stopped: inactive");
     } else {
         resource->script = script;
+        if (script == SIM_SCRIPT_OCF && resource->job == SIM_JOB_LOOPING) {
+            /* No service manager restarts what an agent has started. */
+            model_end_resource(sim, event->node, resource, SIM_ENDING_CRASH);
+        }
         report_append(&(struct text_buffer){text, size, 0}, sim, event->node, resource);
         /* Only a port check reveals a service that runs outside its systemd unit. */
         seen = resource->outside ? NULL : resource;
