@@ -21,8 +21,9 @@ prepare() { # SERVER
 }
 require "the guide's commands work on both servers" lab_each prepare
 require "... and those for server01" follow server01 create
+# One status of these resources keeps a guest busy for up to 8 s.
 example config postgresql | sed -n '/<resources>/,/<\/resources>/p' |
-    lab_configure_elements "${LAB_SLOW_GUEST[@]}" every=3 timeout=2.8 failback=false fence=hook
+    lab_configure_elements every=3 timeout=2.8 status_deadline=30 failback=false fence=hook
 lab_on server01 sh -ec "drbdadm primary books; mount /dev/drbd0 /srv/books
     echo \"create table $POSTGRESQL_TABLE\" | runuser -u postgres -- /usr/lib/postgresql/$POSTGRESQL_VERSION/bin/postgres \
         --single -D /srv/books/data postgres
