@@ -28,22 +28,22 @@ static const struct example {
     bool probe_fails, has_outage;
 } examples[] = {
     /* clang-format off */
-    { 10,  CONDITION_UNKNOWN,  0,      .report = { GROUP_RESOURCE_UNKNOWN } },
-    { 20,  CONDITION_PENDING,  0,      .report = { STOPPED, .added = true } },
-    { 30,  CONDITION_WORKING,  0,      .report = { RUNNING, .outside = true } },
-    { 40,  CONDITION_WAITING,  20000,  .report = { STOPPING, .job = true }, .probe_fails = true },
-    { 40,  CONDITION_WAITING,  10000,  .report = { STARTING, .job = true }, .probe_fails = true },
-    { 50,  CONDITION_WAITING,  600000, .report = { STOPPED, .stopped_by_job = true, .package_lock = true } },
-    { 60,  CONDITION_FAILED,   0,      .report = { STOPPED, .crashed = true, .package_lock = true } },
-    { 60,  CONDITION_FAILED,   0,      .report = { RUNNING, .lost_processes = true } },
-    { 60,  CONDITION_FAILED,   0,      .report = { STARTING, .job = true, .restarts = 3 } },
-    { 70,  CONDITION_WAITING,  120000, .report = { RUNNING }, .probe_fails = true, .has_outage = true },
-    { 80,  CONDITION_STARTING, 10000,  .report = { RUNNING, .start_id = 2 }, .probe_fails = true },
-    { 90,  CONDITION_SUSPECT,  0,      .report = { STOPPED, .package_lock = true } },
-    { 100, CONDITION_FAILED,   0,      .report = { RUNNING }, .probe_fails = true },
-    { 100, CONDITION_FAILED,   0,      .report = { RUNNING, .outside = true }, .probe_fails = true },
-    { 110, CONDITION_WORKING,  0,      .report = { RUNNING } },
-    { 110, CONDITION_WORKING,  0,      .report = { RUNNING, .job = true } },
+    { 10,  CONDITION_UNKNOWN,  0,      .report = { .state = GROUP_RESOURCE_UNKNOWN } },
+    { 20,  CONDITION_PENDING,  0,      .report = { .state = STOPPED, .added = true } },
+    { 30,  CONDITION_WORKING,  0,      .report = { .state = RUNNING, .outside = true } },
+    { 40,  CONDITION_WAITING,  20000,  .report = { .state = STOPPING, .job = true }, .probe_fails = true },
+    { 40,  CONDITION_WAITING,  10000,  .report = { .state = STARTING, .job = true }, .probe_fails = true },
+    { 50,  CONDITION_WAITING,  600000, .report = { .state = STOPPED, .stopped_by_job = true, .package_lock = true } },
+    { 60,  CONDITION_FAILED,   0,      .report = { .state = STOPPED, .crashed = true, .package_lock = true } },
+    { 60,  CONDITION_FAILED,   0,      .report = { .state = RUNNING, .lost_processes = true } },
+    { 60,  CONDITION_FAILED,   0,      .report = { .state = STARTING, .job = true, .restarts = 3 } },
+    { 70,  CONDITION_WAITING,  120000, .report = { .state = RUNNING }, .probe_fails = true, .has_outage = true },
+    { 80,  CONDITION_STARTING, 10000,  .report = { .state = RUNNING, .start_id = 2 }, .probe_fails = true },
+    { 90,  CONDITION_SUSPECT,  0,      .report = { .state = STOPPED, .package_lock = true } },
+    { 100, CONDITION_FAILED,   0,      .report = { .state = RUNNING }, .probe_fails = true },
+    { 100, CONDITION_FAILED,   0,      .report = { .state = RUNNING, .outside = true }, .probe_fails = true },
+    { 110, CONDITION_WORKING,  0,      .report = { .state = RUNNING } },
+    { 110, CONDITION_WORKING,  0,      .report = { .state = RUNNING, .job = true } },
     /* clang-format on */
 };
 #define N_EXAMPLES ((int)(sizeof examples / sizeof examples[0]))
