@@ -1021,7 +1021,7 @@ static void collect_fields(struct text_buffer *fields, const char *line)
 
 static void collect_reports(struct text_buffer *fields)
 {
-    static const char *const kinds[] = {"ocf", "service", "unit"};
+    static const char *const kinds[] = {"service", "unit", "ocf"}; /* "ocf" ends a crash loop */
 
     for (int i = 0; i < COUNT(kinds); i++) {
         collect_fields(fields, request_report("server01", "service:postfix", kinds[i]));
