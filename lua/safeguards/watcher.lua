@@ -16,6 +16,7 @@
 --- grant of a preflight, arm checks the node and prints "trial SERVER", followed by "forgeable" if other users can
 --- change the lease; disarm prints "revoked" or "renewed".
 
+local permit       = require "permit"
 local remote       = require "remote"
 local shutdown     = require "shutdown"
 local watcher_base = require "watcher_base"
@@ -100,10 +101,12 @@ function watcher.arm(list, node, timeout, lease, grant)
         local first, second = BUILDERS.arm(lease, grant, stop_list)
         return true, watcher_base.send_request(node, timeout, "arm", lease, { grant }, first, second)
     end
-    -- Send the lease first, because the old one may be about to expire. The stop script follows in its own request.
+    -- Send the lease first, because the old one may be about to expire. A missing stop script follows.
     local report, why, result = watcher.send_command(node, timeout, "arm", lease, grant)
     if result.unknown then
         return nil, report, why, result
+    elseif permit.has_files(node) then
+        return true, report, why, result
     end
     return shutdown.store_stop_list(list, node, timeout), report, why, result
 end
