@@ -5,7 +5,7 @@
 . "$(dirname "$0")/common"
 lab_enter kernel "$@"
 # shellcheck disable=SC2034  # for the lab
-LAB_NO_HARM=yes LAB_UNDER=(nice -n -20) LAB_GROUP_XML='<readiness enabled="no"/>' KERNEL_NFS_LEASE_S=15
+LAB_NO_HARM=yes LAB_GROUP_XML='<readiness enabled="no"/>' KERNEL_NFS_LEASE_S=15
 on() { lab_on "$1" sh -ec "$2" </dev/null; }
 lab_up redis
 on files 'sed -i s/no_root_squash/root_squash/ /etc/exports; exportfs -ra; exportfs -f'

@@ -7,8 +7,7 @@
 export_option=${2:-}
 if [ -n "$export_option" ]; then
     lab_enter kernel "$@"
-    LAB_UNDER=(nice -n -20) LAB_GROUP_XML='<readiness enabled="no"/>' KERNEL_NFS_LEASE_S=15
-    LAB_QUICK+=(status_deadline=20) # Baton shares the only processor of a guest with the intruders.
+    LAB_GROUP_XML='<readiness enabled="no"/>' KERNEL_NFS_LEASE_S=15
     fence=self pause=1
 else
     lab_enter systemd "$@"
