@@ -576,16 +576,12 @@ static bool is_token_journalled(const struct run *run, int node)
 }
 
 /* Returns false for a service that Baton only probes, and so can't start. "" is the main one. */
-static bool is_managed(const struct run *run, const char *service)
+static bool is_managed(const struct sim *sim, const char *service)
 {
-    const struct group *group = run_get_group(run);
+    char resource[2 * SIM_NAME_MAX];
 
-    if (service[0] == '\0') {
-        return true;
-    }
-    return group != NULL &&
-           names_find(
-               NAMES_OF(group->rules.resource, group_count_judged(&group->rules)), service) >= 0;
+    snprintf(resource, sizeof resource, "service:%s", service);
+    return service[0] == '\0' || sim_is_managed(sim, resource);
 }
 
 bool fault_list_allows(const struct run *run, const struct scenario_action *action)
@@ -603,7 +599,7 @@ bool fault_list_allows(const struct run *run, const struct scenario_action *acti
         return is_token_journalled(run, action->fault.place - SIM_NODE);
     }
     if (action->kind == SCENARIO_FAULT && action->fault.kind == SIM_UPGRADE_SERVICE) {
-        return is_managed(run, action->fault.what); /* The upgrade leaves it stopped for good. */
+        return is_managed(sim, action->fault.what); /* The upgrade leaves it stopped for good. */
     }
     return true;
 }

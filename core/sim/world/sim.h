@@ -546,6 +546,8 @@ void sim_exempt_node(struct sim *sim, int node);
 /* Registers the name of a policy command ("service.start"), so that faults may refer to it. The
  * name "service:db.listen:5432" declares a port of a required service instead. */
 void sim_declare_command(struct sim *sim, const char *effect);
+/* True if the policy can start the resource ("service:postfix"), false if it only probes it. */
+bool sim_is_managed(const struct sim *sim, const char *resource);
 /* True if a resource is down on the node that the policy requires but can't start. */
 bool sim_is_requirement_down(const struct sim *sim, int node);
 /* Makes the node serve at the start of the simulation. May be called for several nodes. */

@@ -74,18 +74,23 @@ void fault_targets_create_services(struct sim *sim, int node)
     }
 }
 
+bool sim_is_managed(const struct sim *sim, const char *resource)
+{
+    char start[2 * SIM_NAME_MAX];
+
+    snprintf(start, sizeof start, "%s.start", resource);
+    return model_is_resource_movable(sim, resource) || fault_targets_has_command(sim, start) ||
+           strcmp(resource, "service") == 0;
+}
+
 bool sim_is_requirement_down(const struct sim *sim, int node)
 {
     for (int i = 0; i < sim->node[node].n_resources; i++) {
         const struct sim_resource *resource = &sim->node[node].resource[i];
-        bool lacks = !resource->up && !model_is_resource_movable(sim, resource->name) &&
-                     (sim_is_service_resource(resource->name) ||
-                      strncmp(resource->name, LINK, strlen(LINK)) == 0);
-        char start[2 * SIM_NAME_MAX];
+        bool is_needed = sim_is_service_resource(resource->name) ||
+                         strncmp(resource->name, LINK, strlen(LINK)) == 0;
 
-        snprintf(start, sizeof start, "%s.start", resource->name);
-        if (lacks && !fault_targets_has_command(sim, start) &&
-            strcmp(resource->name, "service") != 0) {
+        if (is_needed && !resource->up && !sim_is_managed(sim, resource->name)) {
             return true;
         }
     }
