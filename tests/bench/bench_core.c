@@ -1,9 +1,8 @@
 /* Microbenchmarks of the core for tools/bench. Each result is a line "NAME VALUE...".
  *
- *   bench_core CONFIG step          a probe result in group_process_event, and a lookup in
- * fsm_find_transition bench_core CONFIG policy        all health functions and guards of a group,
- * uncached bench_core CONFIG journal DIR   journal records with and without observations, and
- * fdatasync */
+ *   bench_core CONFIG step          a probe result, and a lookup in the state machine's table
+ *   bench_core CONFIG policy        all health functions and guards of a group, uncached
+ *   bench_core CONFIG journal DIR   journal records with and without observations, and fdatasync */
 #include "check/simulation.h"
 #include "live/journal/journal.h"
 
