@@ -87,7 +87,6 @@ function housekeeping.submit(list, node, status, periodic)
     local entry = inbox[node]
     entry.status = status
     entry.periodic = periodic
-    permit.note_status(node, status)
     if not status then
         node_hooks.forget(node)
     elseif list.self_fence and status.shows_watcher then

@@ -30,7 +30,6 @@ local RETRY_FAILED     = 60
 
 ---@class NodeFiles
 ---@field is_current boolean?    the files were installed for the node's present resources
----@field is_complete boolean?   the last status has found all of them
 ---@field is_permanent boolean?  a boot starts no guarded unit
 ---@field install_at number      the earliest time of the next installation
 ---@field change_at number       the earliest time of the next correction of the permit
@@ -256,21 +255,6 @@ function permit.prepare_start(list, node, timeout)
         local change = list:has_data_writer() and "grant" or "keep"
         install(list, node, change, "", timeout)
     end
-end
-
---- Notes whether a status has found all of the node's files.
----@param node Node
----@param status? NodeStatus  nil: the node has not answered
-function permit.note_status(node, status)
-    local report = status and status.report
-    files[node].is_complete = report ~= nil and not report.incomplete
-end
-
---- Returns true if the node is known to have all files for its present resources.
----@param node Node
----@return boolean?
-function permit.has_files(node)
-    return files[node].is_current and files[node].is_complete
 end
 
 --- Marks the node's files as out of date, so that they are installed again.

@@ -107,8 +107,8 @@ static void on_check_result(
     struct controller *c = arg;
     struct ready *ready = &c->ready;
     int count = readiness_count(ready->checks), index = find_check(ready->checks, item);
-    bool sure = ready->unconfirmed == index || readiness_is_builtin(item) ||
-                before->at_ms <= ready->requested_ms;
+    bool is_repeated = ready->unconfirmed == index || before->outcome == item->outcome;
+    bool sure = is_repeated || readiness_is_builtin(item) || before->at_ms <= ready->requested_ms;
 
     ready->unconfirmed = ready->unconfirmed == index ? -1 : ready->unconfirmed;
     if (!before->asked) {
@@ -158,21 +158,26 @@ static int64_t check_interval_ms(const struct controller *c)
     return pause > READY_LEAST_MS ? pause : READY_LEAST_MS;
 }
 
-/* Starts the check unless another one runs on its node. Returns true if it did. */
-static bool try_check(struct readiness *checks, int index)
+/* Returns true while the check that precedes `index` on the same node runs. The rotation waits for
+ * no other, because repeated checks may keep a node busy for good. */
+static bool is_previous_running(const struct readiness *checks, int index)
 {
-    if (readiness_count_running(checks, readiness_get_item(checks, index)->node) > 0) {
-        return false;
-    }
-    readiness_run_check(checks, index);
-    return true;
+    int count = readiness_count(checks), previous = index;
+
+    do {
+        previous = (previous + count - 1) % count;
+    } while (readiness_get_item(checks, previous)->node != readiness_get_item(checks, index)->node);
+    return readiness_get_item(checks, previous)->busy;
 }
 
+/* Starts the next check on each node that runs none. */
 static void continue_first_round(struct readiness *checks)
 {
     for (int i = 0; i < readiness_count(checks); i++) {
-        if (!readiness_get_item(checks, i)->asked) {
-            try_check(checks, i);
+        const struct readiness_item *item = readiness_get_item(checks, i);
+
+        if (!item->asked && readiness_count_running(checks, item->node) == 0) {
+            readiness_run_check(checks, i);
         }
     }
 }
@@ -194,7 +199,8 @@ static void on_check_timer(void *arg, uint64_t request, const struct world_resul
         readiness_run_check(ready->checks, ready->unconfirmed);
     } else if (!ready->reported) {
         continue_first_round(ready->checks);
-    } else if (try_check(ready->checks, ready->next)) {
+    } else if (!is_previous_running(ready->checks, ready->next)) {
+        readiness_run_check(ready->checks, ready->next);
         ready->next = (ready->next + 1) % readiness_count(ready->checks);
         if (ready->hurried > 0) {
             ready->hurried--;
@@ -229,6 +235,20 @@ static bool has_node_recovered(const struct controller *c, const struct readines
     return false;
 }
 
+/* Repeated checks must not keep a slow node too busy for those that have never run. */
+static bool is_retry_due(const struct controller *c, const struct readiness_item *item)
+{
+    bool is_stale = item->outcome == GROUP_FAIL && c->group->now_ms - item->at_ms > READY_FACT_MS;
+
+    if (item->outcome == GROUP_OK) {
+        return false;
+    }
+    if (readiness_is_builtin(item)) {
+        return true;
+    }
+    return c->ready.reported && (is_stale || has_node_recovered(c, item));
+}
+
 static void on_retry_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
@@ -241,11 +261,7 @@ static void on_retry_timer(void *arg, uint64_t request, const struct world_resul
         const struct readiness_item *item = readiness_get_item(c->ready.checks, i);
         bool of_etcd = c->ready.etcd && i < READINESS_ETCD_FACTS;
 
-        if (item->asked &&
-            (of_etcd ||
-             (item->outcome != GROUP_OK &&
-              (readiness_is_builtin(item) || has_node_recovered(c, item) ||
-               (item->outcome == GROUP_FAIL && c->group->now_ms - item->at_ms > READY_FACT_MS))))) {
+        if (item->asked && (of_etcd || is_retry_due(c, item))) {
             readiness_run_check(c->ready.checks, i);
         }
     }

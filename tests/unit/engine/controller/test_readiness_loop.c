@@ -157,21 +157,56 @@ TEST(each_check_runs_soon_after_the_start)
     assert_notices(""); /* readiness at start-up causes no notice */
 }
 
+/* Starts a group with eight checks that need the disk, and take 20 s on a node without a fan. */
+static void start_slow_checks(int64_t every_ms)
+{
+    policy_lua =
+        "local function ask(node, thing)\n"
+        "  return node:exec { command = { 'ask' }, query = thing .. '.up' } end\n"
+        "local function slow(node)\n"
+        "  if not ask(node, 'fan').ok then sleep(20) end\n"
+        "  return ask(node, 'disk') end\n"
+        "local checks = {}\n"
+        "for i = 1, 8 do checks[i] = check { name = 'c' .. i, title = 'c', run = slow } end\n"
+        "settings.declare { settle = 1 }\n"
+        "return policy { extends = false, resources = { require('resource').new {\n"
+        "  kind = 'test', name = 'service', sim_name = 'service',\n"
+        "  start = { 'start' }, stop = { 'stop' }, status = { 'status' } } },\n"
+        "  checks = checks }\n";
+    start_controller(every_ms);
+}
+
 TEST(slow_checks_do_not_pile_up_on_a_server)
 {
-    policy_lua = "local function slow() sleep(8) return true end\n"
-                 "settings.declare { settle = 1 }\n"
-                 "return policy { extends = false, resources = { require('resource').new {\n"
-                 "  kind = 'test', name = 'service', sim_name = 'service',\n"
-                 "  start = { 'start' }, stop = { 'stop' }, status = { 'status' } } },\n"
-                 "  checks = { check { name = 'a', title = 'a', run = slow },\n"
-                 "    check { name = 'b', title = 'b', run = slow } } }\n";
-    start_controller(6000);
-    for (int second = 0; second < 60; second++) {
+    get_sim_resource(1, "fan")->up = false;
+    start_slow_checks(6000);
+    for (int second = 0; second < 240; second++) {
         advance_time(1000);
-        ck_assert_int_le(readiness_count_running(controller_readiness(controller), 0), 1);
+        ck_assert_int_le(readiness_count_running(controller_readiness(controller), 1), 1);
     }
-    ck_assert_int_eq(get_summary().ok, 6);
+    ck_assert_int_eq(get_summary().ok, get_summary().count);
+}
+
+TEST(first_round_ends_although_slow_checks_fail)
+{
+    get_sim_resource(1, "fan")->up = false;
+    get_sim_resource(1, "disk")->up = false;
+    start_slow_checks(EVERY_MS);
+    advance_time(180000);
+    ck_assert_int_eq(get_summary().asked, get_summary().count);
+    ck_assert_ptr_nonnull(strstr(notices, "[unready] server02"));
+}
+
+TEST(slow_checks_that_fail_together_are_reported_and_stop_no_other)
+{
+    start_slow_checks(60000);
+    advance_time(100000);
+    get_sim_resource(1, "fan")->up = false;
+    get_sim_resource(1, "disk")->up = false;
+    advance_time(3600000);
+    ck_assert_ptr_nonnull(strstr(notices, "[unready] server02"));
+    ck_assert_int_gt(
+        readiness_get_item(controller_readiness(controller), 0)->at_ms, sim->now_ms - 600000);
 }
 
 TEST(each_check_repeats_within_the_period)
