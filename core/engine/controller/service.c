@@ -258,20 +258,17 @@ static void assess_parts(const struct controller *c, struct controller_service *
     }
 }
 
-/* Returns true if the node has probes of the service's ports, and none of them has a result. */
+/* Returns true if a probe of the service's ports has no result on the node. */
 static bool is_unprobed(const struct group *g, const struct group_node *n)
 {
-    bool has_probes = false;
-
     for (int i = 0; i < g->rules.n_probes; i++) {
-        if (is_client_probe(g, n, i) && !g->rules.probe[i].seldom) {
-            if (n->health.probe[i].seen_ms != 0) {
-                return false;
-            }
-            has_probes = true;
+        bool is_regular = is_client_probe(g, n, i) && !g->rules.probe[i].seldom;
+
+        if (is_regular && n->health.probe[i].seen_ms == 0) {
+            return true;
         }
     }
-    return has_probes;
+    return false;
 }
 
 static void assess_node(const struct controller *c, int node, struct controller_service *service)

@@ -84,6 +84,8 @@ static const struct {
      {"files may be DOWN for", "server01 does not answer."}},
     {"generic-address", "at(60, hang_service 'server01', cut('server01', 'controller')), at(75, restore_link('server01', 'controller'))", 72, 82,
      {"DOWN"}},
+    {"postfix-cold", "at(60, hang_service('server01', 'dovecot'), cut('server01', 'controller')), at(75, restore_link('server01', 'controller'))", 72, 83,
+     {"DOWN"}},
     {"generic-address", "at(60, refuse_login 'server01')", 20, 120,
      {"files runs on server01."}},
     {"generic-unit", "at(60, refuse_login 'server01')", 70, 120,
