@@ -74,7 +74,7 @@ check "an edited policy shows the rows that change" \
     answers '[.groups[].failures[] | select(.after.outage_ms > 40000 and .before.outage_ms < 20000) | .failure] == ["server dies", "network splits"]' reload --dry-run
 check "... and the transition, as it was and as it will be" \
     answers '[.groups[].parts | .removed, .added | map(startswith("Standby → FailingOver when"))] == [[true], [true]]' reload --dry-run
-check "... also as text" shows '^  \+ Standby → FailingOver when active_unhealthy_for\(4[0-9]' reload --dry-run
+check "... also as text" shows '^  \+ Standby → FailingOver when all\(active_unhealthy_for\(40\), witness_delay' reload --dry-run
 check "... but a what-if still uses the loaded one" answers '.outcome.outage_ms < 20000' simulate crash server01
 echo oops >>"$policy"
 check "a broken policy is refused alike" refuses_alike reload

@@ -40,6 +40,7 @@ print_simulated_report() {
     player_query '.timeline[].text' | sed -n 's/.*server01: status: service:records[^ ]* \([^,]*\).*/\1/p' | tail -n 1
 }
 
+reports_running() { "$STATUS" | grep '^running'; }
 reports_agree() { "$STATUS" | normalize | diff -U 20 --label simulator --label lab "$LAB_DIR/expected" -; }
 
 # Lifts all faults, and leaves the service stopped.
@@ -62,7 +63,7 @@ compare() {
 
     reset_server >/dev/null 2>&1
     if [ -z "${BEFORE:-}" ]; then
-        service_start server01 && "$STATUS" >/dev/null || lab_broken "can't start the service"
+        service_start server01 && wait_for 30 reports_running || lab_broken "can't start the service"
     fi
     while read -r -u 7 -a words; do
         "play_${words[2]}" "${words[@]:3}" >"$LAB_DIR/faults.log" 2>&1 ||
