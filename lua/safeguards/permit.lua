@@ -30,6 +30,7 @@ local RETRY_FAILED     = 60
 
 ---@class NodeFiles
 ---@field is_current boolean?    the files were installed for the node's present resources
+---@field version integer        rises whenever the files become out of date
 ---@field is_permanent boolean?  a boot starts no guarded unit
 ---@field install_at number      the earliest time of the next installation
 ---@field change_at number       the earliest time of the next correction of the permit
@@ -39,7 +40,7 @@ local RETRY_FAILED     = 60
 ---@type table<Node, NodeFiles>
 local files = {}
 for _, node in ipairs(group.nodes) do
-    files[node] = { install_at = -math.huge, change_at = -math.huge }
+    files[node] = { version = 0, install_at = -math.huge, change_at = -math.huge }
 end
 
 --- Returns true if the resource is a systemd unit or an init script.
@@ -176,6 +177,7 @@ end
 -- The order matters under a running service: first the permit, then the stop list that revokes it, then the drop-ins.
 local function install(list, node, change, stamp, timeout)
     local state = files[node]
+    local version = state.version
     local units = format_units(list, node)
     local script = table.concat({
         ("set -- %s %s %s"):format(remote.quote(group.name), change, remote.quote(stamp)),
@@ -193,7 +195,7 @@ local function install(list, node, change, stamp, timeout)
     }, "\n")
     local result = shutdown.run_script(node, script, "files.install", timeout)
     state.install_at = schedule_retry(result, "install Baton's files", node)
-    state.is_current = result.ok and units == format_units(list, node)
+    state.is_current = result.ok and version == state.version and units == format_units(list, node)
     state.is_permanent = result.ok and result.out:find "permanent" ~= nil
     state.failure = nil
     if has_error(result) then
@@ -261,6 +263,14 @@ end
 ---@param node Node
 function permit.invalidate(node)
     files[node].is_current = false
+    files[node].version = files[node].version + 1
+end
+
+--- Returns true if the node's files were installed for its present resources. The node may have lost some since.
+---@param node Node
+---@return boolean
+function permit.is_current(node)
+    return files[node].is_current == true
 end
 
 --- Returns true if the node is known to have drop-ins that keep all guarded units from starting anything at boot.

@@ -12,9 +12,10 @@
 ---   regrant(lease, grant, grants)     runs on a standby; passes a newer grant through the share; only for Linux
 ---   confirm(lease, attempt, grants)   runs on a standby; exits with 3 if the share has no file of that revocation
 ---
---- The first three print "none", or "armed|stopping GRANT STAMP AGE". The others print "done ATTEMPT". For the test
---- grant of a preflight, arm checks the node and prints "trial SERVER", followed by "forgeable" if other users can
---- change the lease; disarm prints "revoked" or "renewed".
+--- The first three print "none", or "armed|stopping GRANT STAMP AGE". On Linux, arm adds the line "incomplete" if the
+--- stop script or the signing key is missing. The others print "done ATTEMPT". For the test grant of a preflight, arm
+--- checks the node and prints "trial SERVER", followed by "forgeable" if other users can change the lease; disarm
+--- prints "revoked" or "renewed".
 
 local permit       = require "permit"
 local remote       = require "remote"
@@ -105,7 +106,9 @@ function watcher.arm(list, node, timeout, lease, grant)
     local report, why, result = watcher.send_command(node, timeout, "arm", lease, grant)
     if result.unknown then
         return nil, report, why, result
-    elseif permit.has_files(node) then
+    end
+    local has_stop_list = permit.is_current(node) and not result.out:find "\nincomplete"
+    if has_stop_list then
         return true, report, why, result
     end
     return shutdown.store_stop_list(list, node, timeout), report, why, result

@@ -290,6 +290,7 @@ static void handle_local_request(
 {
     struct sim_watcher *w = &sim->node[event->node].watcher;
     int64_t stamp_ms = strtoll(request->rest, NULL, 10);
+    bool is_incomplete = has_verb(request, "arm") && sim->node[event->node].lacks_files;
 
     if (has_verb(request, "arm")) {
         arm_watcher(sim, event, request);
@@ -307,9 +308,10 @@ static void handle_local_request(
         snprintf(event->payload->out, OUTPUT_MAX, "none");
     } else {
         snprintf(
-            event->payload->out, OUTPUT_MAX, "%s %lld %lld %lld",
+            event->payload->out, OUTPUT_MAX, "%s %lld %lld %lld%s",
             w->stopping ? "stopping" : "armed", (long long)w->grant, (long long)sim->now_ms,
-            w->renews ? 0 : (long long)(sim->now_ms - w->share_ms) / 1000);
+            w->renews ? 0 : (long long)(sim->now_ms - w->share_ms) / 1000,
+            is_incomplete ? "\nincomplete" : "");
     }
 }
 

@@ -120,3 +120,6 @@ elif [ "$grant" -gt "$held" ]; then
     write_state grant "$grant"
 fi
 print_report
+if [ ! -s "/run/$6-shutdown/stop" ] || [ ! -s "/run/$6-shutdown/key" ]; then
+    echo incomplete
+fi
