@@ -26,9 +26,11 @@ function resource_steps.start(list, i, node, timeout)
         record.old[node]:drop_outdated()
     end
     record:await_durable()
-    permit.prepare_start(list, node, resource.status_timeout)
+    local seconds = timeout or resource.DEFAULT_TIMEOUT
     if list[i].address then
-        list.start_expires[node] = now() + (timeout or resource.DEFAULT_TIMEOUT)
+        list.start_expires[node] = now() + seconds
+    else -- An address needs no permit, and its short timeout leaves no time for an installation.
+        permit.prepare_start(list, node, math.min(resource.status_timeout, seconds / 2))
     end
     local done, why
     if record.old[node] then

@@ -243,8 +243,8 @@ function permit.update(list, node, status, timeout, periodic)
     end
 end
 
---- Installs the files before a start, unless a status check has done so. A failure does not prevent the start. A group
---- whose resources are all Lua functions may have no login, and gets no files. Waits.
+--- Installs the files before a service starts, unless a status check has done so. A failure does not prevent the start.
+--- A group whose resources are all Lua functions may have no login, and gets no files. Waits.
 ---@param list ResourceList
 ---@param node Node
 ---@param timeout number  seconds
