@@ -13,12 +13,14 @@ trap 'rm -rf --one-file-system "$work"' EXIT
 trap 'exit 130' INT TERM
 debian=${2:-$work/debian} passed=0 failed=0
 
-# Runs a command line in the chroot. Its root is bind-mounted, because creating namespaces requires a mount point.
+# Runs a command line in the chroot. It becomes the root of a mount namespace: after a plain chroot, the kernel would
+# refuse the user namespace that the unit of Redis asks for.
 inside() { # COMMAND_LINE
     # shellcheck disable=SC2016  # the inner shell expands these variables
     unshare --mount --pid --fork --kill-child sh -ec 'mount --bind "$0" "$0"; cd "$0"
         mount -t proc proc proc; mount --rbind /sys sys; mount --rbind /dev dev
-        exec chroot . env -i PATH=/usr/sbin:/usr/bin HOME=/root sh -c "cd /baton && $1"' "$debian" "$1" </dev/null
+        pivot_root . mnt; cd /; umount --lazy /mnt
+        exec env -i PATH=/usr/sbin:/usr/bin HOME=/root sh -c "cd /baton && $1"' "$debian" "$1" </dev/null
 }
 
 check() { # TITLE COMMAND…
