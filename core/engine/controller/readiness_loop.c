@@ -76,6 +76,13 @@ static void report_result(
     }
 }
 
+static void check_certificates(struct controller *c)
+{
+    if (c->ready.certificates) {
+        readiness_run_check(c->ready.checks, readiness_count(c->ready.checks) - 1);
+    }
+}
+
 /* Reports the overall result once every check has run for the first time. */
 static void report_first_round(struct controller *c, int count)
 {
@@ -115,6 +122,7 @@ static void on_check_result(
         ready->confirmed[index] = item->outcome;
         if (readiness_summary(ready->checks).asked == count) {
             report_first_round(c, count);
+            check_certificates(c); /* The first run has only begun to fetch those of servers. */
         } else {
             arm_timer(c, 0); /* No standby is called ready until the first round has ended. */
         }
@@ -310,9 +318,7 @@ void readiness_loop_start(struct controller *c)
     arm_timer(c, READY_START_MS < c->ready.every_ms ? READY_START_MS : c->ready.every_ms);
     c->ready.fact_timer = controller_start_timer(c, READY_FACT_MS, on_retry_timer, c);
     /* Check certificates now: an expired one may be why the group never finishes starting up. */
-    if (c->ready.certificates) {
-        readiness_run_check(c->ready.checks, readiness_count(c->ready.checks) - 1);
-    }
+    check_certificates(c);
 }
 
 void readiness_loop_stop(struct controller *c)
