@@ -25,6 +25,8 @@ power)
     ;;
 self)
     KERNEL_NFS_LEASE_S=15 LAB_GROUP_XML='<readiness enabled="no"/>' overrides+=("${LAB_SLOW_GUEST[@]}" fence=self)
+    # Four guests share two cores, and three of them also run etcd and batond. A new member's first status takes over 10 s.
+    overrides+=(status_deadline=20)
     lab_up records
     lab_each install_slow_stop
     ;;
