@@ -25,7 +25,7 @@ power)
     ;;
 self)
     KERNEL_NFS_LEASE_S=15 LAB_GROUP_XML='<readiness enabled="no"/>' overrides+=("${LAB_SLOW_GUEST[@]}" fence=self)
-    # Four guests share two cores, and three of them also run etcd and batond. A new member's first status takes over 10 s.
+    # Four guests share two cores, and three also run etcd and batond. A new member's first status may take over 10 s.
     overrides+=(status_deadline=20)
     lab_up records
     lab_each install_slow_stop

@@ -88,6 +88,18 @@ TEST(a_start_does_not_end_a_pause)
     ck_refused(GROUP_CMD_START, "baton resume");
 }
 
+TEST(a_start_is_refused_beside_another_controller_and_without_a_journal)
+{
+    ck_accepted(GROUP_CMD_STOP);
+    fixture_advance(&s, 10000);
+    s.group->blocked = GROUP_BLOCKED_EPOCH;
+    strcpy(s.group->blocked_why, "another controller");
+    ck_refused(GROUP_CMD_START, "another controller");
+    s.group->blocked = GROUP_BLOCKED_JOURNAL;
+    ck_refused(GROUP_CMD_START, "the journal can't be written");
+    ck_assert_int_eq(s.group->wanted, GROUP_WANT_STOPPED);
+}
+
 TEST(a_paused_group_is_not_restarted)
 {
     ck_accepted(GROUP_CMD_PAUSE);
@@ -133,6 +145,60 @@ TEST(a_removed_group_leaves_no_owner_and_no_proof_in_the_journal)
     fixture_advance(&s, 100);
     ck_assert_int_eq(s.memory.owner, GROUP_NOBODY);
     ck_assert_int_eq(s.memory.belief[1], GROUP_NO_RECORD);
+}
+
+/* ---- Maintenance, moves and repairs ---- */
+
+TEST(a_repeated_maintenance_keeps_its_end_and_names_it)
+{
+    struct group_event event = {.kind = GROUP_EV_OPERATOR};
+
+    event.u.operator.command = GROUP_CMD_MAINTENANCE;
+    event.u.operator.node = 1;
+    event.u.operator.by = "root";
+    event.u.operator.reason = "disks";
+    event.u.operator.until_wall_ms = s.group->wall_ms + 3600000;
+    ck_assert_msg(fixture_send_event(&s, &event, &error) == BATON_OK, "%s", error.text);
+    event.u.operator.until_wall_ms = 0;
+    ck_assert_int_eq(fixture_send_event(&s, &event, &error), BATON_ALREADY);
+    ck_contains(error.text, "server02 is in maintenance already, until ");
+}
+
+TEST(planned_moves_of_long_ago_no_longer_lengthen_the_delay)
+{
+    s.group->planned = (struct group_planned){.done = 3, .after_ms = s.now_ms - GROUP_DAY_MS};
+    ck_accepted(GROUP_CMD_FAILOVER);
+    ck_assert_int_eq(s.group->planned.done, 0);
+}
+
+TEST(a_repair_does_not_start_a_resource_whose_upgrade_has_just_begun)
+{
+    fixture_set_resource(&s, 0, 1, GROUP_RESOURCE_STOPPED);
+    fixture_check_status(&s, 0);
+    fixture_set_resource(&s, 0, 0, GROUP_RESOURCE_STOPPED);
+    s.node[0].resource[0].facts.stopped_by_job = true;
+    s.node[0].resource[0].facts.package_lock = true;
+    ck_assert_msg(fixture_remediate(&s, 0, FIXTURE_RESTART, &error) == BATON_OK, "%s", error.text);
+    fixture_advance(&s, 3000);
+    fixture_expect_steps(&s, "status 1, start address 1");
+}
+
+TEST(a_new_resource_that_is_not_started_yet_is_no_reason_to_try_an_unrepaired_node)
+{
+    struct group_assumption past = {.kind = GROUP_ASSUME_UNREPAIRED, .node = 1};
+
+    s.group->rules.resource[0].probes = 1;
+    s.group->rules.probe[0].own = true;
+    s.group->rules.probe[0].response_timeout_ms = 1000;
+    fixture_report_probe(&s, 0, 0, GROUP_OK, 3);
+    fixture_set_health(&s, 0, GROUP_NO, "the check has failed");
+    fixture_set_resource(&s, 0, 1, GROUP_RESOURCE_STOPPED);
+    s.node[0].resource[1].facts.added = true;
+    fixture_check_status(&s, 0);
+    group_assume(s.group, &past);
+    ck_assert(group_is_unrepaired(s.group, 1));
+    ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", &error), BATON_REFUSED);
+    ck_contains(error.text, "a move would not help");
 }
 
 /* ---- Dry runs ---- */

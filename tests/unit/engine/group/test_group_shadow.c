@@ -68,6 +68,22 @@ TEST(failover_ends_at_its_first_step_and_is_reported_once)
     fixture_end(&s);
 }
 
+TEST(planned_move_of_the_policy_is_reported_as_such)
+{
+    struct baton_error error;
+
+    start_shadow_group(2);
+    s.group->rules.transition[FIXTURE_FAILOVER].from = FSM_ACTIVE;
+    s.group->rules.transition[FIXTURE_FAILOVER].on = FSM_RELEASED;
+    ck_assert_msg(
+        fixture_propose(&s, 1, FSM_PROMOTE, "a reboot is due", &error) == BATON_OK, "%s",
+        error.text);
+    fixture_advance(&s, 1000);
+    ck_traced("[shadowed] would have made a planned move from server01 to server02");
+    ck_assert(fixture_is_running(&s, 0) && fixture_is_stopped(&s, 1));
+    fixture_end(&s);
+}
+
 TEST(only_one_of_several_possible_targets_is_reported)
 {
     start_shadow_group(3);
