@@ -238,7 +238,7 @@ function hang_watcher(node) end
 ---@return ScenarioAction
 function shut_down(node) end
 
---- Makes a service crash after each start, while the service manager restarts it every 3 seconds.
+--- Makes a service crash after each start: a service manager restarts it every 3 seconds, an OCF resource stays down.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
