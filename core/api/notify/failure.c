@@ -3,6 +3,7 @@
  */
 #include "api/notify/internal.h"
 #include "base/date.h"
+#include "base/names.h"
 
 #define SUSPECT_MS  7000   /* shorter trouble that ends without Baton sends no message */
 #define EXCUSED_MS  50000  /* the same during somebody's work; the message is out within a minute */
@@ -53,6 +54,42 @@ static json_t *suspect_failure(
 static const char *get_server(const struct group *g, int node)
 {
     return node >= 0 ? g->node[node].name : "";
+}
+
+/* Returns true if the node's last status has more of the service than an address. */
+static bool may_write_data(const struct group *g, const struct group_node *node)
+{
+    for (int i = 0; i < g->rules.n_resources && !group_node_is_clear(node); i++) {
+        enum group_resource_state state = node->status.resource[i].status.state;
+        bool is_present = state != GROUP_RESOURCE_STOPPED && state != GROUP_RESOURCE_UNKNOWN;
+
+        if (is_present && g->rules.resource[i].exclusive && !g->rules.resource[i].address) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Notes the servers in the group's entry, if several of them run the service now. */
+static void note_writers(json_t *incident, const struct group *g)
+{
+    json_t *entry = get_entry(incident, g->name);
+    char names[GROUP_TEXT_MAX] = "";
+    bool has_share = false;
+    int count = 0;
+
+    for (const struct group_node *node = g->node; node < g->node + g->n_nodes; node++) {
+        if (may_write_data(g, node)) {
+            names_append(names, sizeof names, node->name);
+            has_share |= node->status.has_share;
+            count++;
+        }
+    }
+    if (count > 1 && json_object_get(entry, "writers") == NULL) {
+        set_flag(incident, "worse", true);
+        json_object_set_new(entry, "writers", text_to_json(names));
+        set_flag(entry, "has_share", has_share);
+    }
 }
 
 /* ---- Events ---- */
@@ -219,6 +256,9 @@ void incident_add_record(
     if (entry == NULL || record->kind == GROUP_REC_MOVE_BEGIN) {
         return;
     }
+    if (is_notice && record->notice == GROUP_NOTICE_UNEXPECTED) {
+        note_writers(incident, g);
+    }
     if (is_action(record)) {
         set_number(incident, "active_ms", wall_ms);
         add_action(entry, controller_format_record(g, record, text), wall_ms);
@@ -348,6 +388,9 @@ void failure_update(
     }
     if (incident == NULL) {
         return;
+    }
+    if (g->blocked == GROUP_BLOCKED_SPLIT_BRAIN) {
+        note_writers(incident, g);
     }
     if (is_served) {
         set_flag(get_entry(incident, g->name), "is_down", false);

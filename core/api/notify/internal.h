@@ -5,7 +5,8 @@
  *   active_ms             when the trouble was last seen
  *   announced             a message about it was sent
  *   groups                an entry for each group: its cause, actions and outage, and under "now"
- *                         its last status, as {"headline","problems","served","wall_ms"}
+ *                         its last status, as {"headline","problems","served","wall_ms"}.
+ *                         "writers" names the servers that have run the service at once
  *   problems              only of a risk; see risk.c
  */
 #ifndef BATON_API_NOTIFY_INTERNAL_H

@@ -45,6 +45,25 @@ static bool print_problems(FILE *out, const json_t *now, const char *cause)
     return has_cause;
 }
 
+static void print_data_warning(FILE *out, const json_t *group)
+{
+    const char *writers = json_text_at(group, "writers");
+
+    if (writers[0] == '\0') {
+        return;
+    }
+    fprintf(
+        out,
+        "  Data: The service has run on several servers at once (%s). %s may be damaged.\n"
+        "    Read the service's log on those servers, run its consistency check, and keep your "
+        "last backup.\n"
+        "    With PostgreSQL, run CHECKPOINT on the active node at once, or it may not start "
+        "again.\n"
+        "    See \"The service runs twice\" in baton-failures(7).\n",
+        writers,
+        json_bool_at(group, "has_share") ? "The data" : "If they share a disk or files, the data");
+}
+
 static void print_group(FILE *out, const json_t *group, const char *phase)
 {
     const json_t *actions = json_object_get(group, "actions"), *action;
@@ -55,6 +74,7 @@ static void print_group(FILE *out, const json_t *group, const char *phase)
     size_t i;
 
     fprintf(out, "%s\n", headline);
+    print_data_warning(out, group);
     has_cause = print_problems(out, now, cause) || strstr(headline, cause) != NULL;
     if (is_end || !has_cause) {
         fprintf(out, "  Cause: %s\n", cause);
@@ -78,12 +98,19 @@ static void print_group(FILE *out, const json_t *group, const char *phase)
 }
 
 /* Returns the prefix of a subject. An incident that ends while a group is not served, because the
- * group was stopped or removed, is "closed" and not "resolved". */
+ * group was stopped or removed, is "closed" and not "resolved". Only a person can tell whether
+ * the data has survived a second instance. */
 static const char *choose_label(const json_t *incident, const char *phase)
 {
     const char *name;
     json_t *group;
 
+    json_object_foreach(json_object_get(incident, "groups"), name, group)
+    {
+        if (json_object_get(group, "writers") != NULL) {
+            return "ACTION NEEDED: check the data after ";
+        }
+    }
     if (strcmp(phase, "update") == 0) {
         return "resolved in part: ";
     }

@@ -15,6 +15,7 @@
 #define RESOLVED "files: resolved: a failure on server01*"
 #define RISK     "files: a failover is at risk because of server02\n*"
 #define RISK_END "files: resolved: a failover is at risk because of server02\n*"
+#define DAMAGE   "files: ACTION NEEDED: check the data*The data may be damaged*consistency check*"
 #define PLANNED  "files: planned work*"
 
 /* Each expected message is a pattern for "SECOND SUBJECT\nBODY". */
@@ -66,6 +67,9 @@ static const struct {
      "at(75, pause(), crash_service 'server02'), at(250, crash 'server01')",
      {"* " FAILURE, "* " FAILURE, "* files: a failover is at risk because of server01*"}},
     {"at(60, crash_loop 'server01', crash_loop 'server02')", {"* " FAILURE, "* ACTION NEEDED*"}},
+    {"at(60, bring_up('server02', 'vsftpd.service'))", {"* " DAMAGE, "* " DAMAGE "Outage: *"}},
+    {"at(40, pause()), at(60, bring_up('server02', 'vsftpd.service'))", {"* " PLANNED, "* " DAMAGE, "* " DAMAGE}},
+    {"at(60, bring_up('server02', 'address'))", {"* files: a failure on server02*", "* files: resolved: *"}},
     /* clang-format on */
 };
 
