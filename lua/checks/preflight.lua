@@ -7,6 +7,7 @@ local assembled      = require "assembled"
 local autostart      = require "autostart"
 local comparison     = require "comparison"
 local cross_platform = require "cross_platform"
+local dependents     = require "dependents"
 local limits         = require "limits"
 local remote         = require "remote"
 local resource       = require "resource"
@@ -704,6 +705,7 @@ function preflight.make_checks(spec, tools)
     if cgroup_check then
         list[#list + 1] = remember_pass(tools.list, cgroup_check)
     end
+    list[#list + 1] = dependents.make_check(spec.resources)
     list = tables.join(list, comparison.make_checks(spec.resources, assembled.find_active_node))
     local same_files = setting_values.values.same_files or {}
     if same_files[1] then

@@ -21,7 +21,8 @@ local CHANGE  = COMMON .. script_file "permit/change.sh"
 local REMOVE  = COMMON .. RELEASE .. script_file "permit/remove.sh" .. "\n"
 local COMMAND = script_file "permit/command.sh"
 local PREPARE = script_file "shutdown/prepare.sh"
-local INSTALL = table.concat({ script_file "permit/members.sh", RELEASE, script_file "permit/install.sh" }, "\n")
+local INSTALL = table.concat({ script_file "permit/members.sh", script_file "permit/location.sh", RELEASE,
+    script_file "permit/install.sh" }, "\n")
 
 local OVERTAKEN = 3 -- the exit code of change.sh if the status was out of date
 

@@ -284,7 +284,7 @@ def test_the_fingerprint_shows_unit_files_except_those_of_baton(shell):
     subprocess.run(['mount', '-t', 'tmpfs', 'none', '/etc/systemd/system'], check=True)
     names = 'a.service', 'a.service.d/own.conf', 'b.target.wants/a.service'
     prints = [read_after_writing(name) for name in names]
-    last = read_after_writing('b.service.d/50-baton-permit.conf', 'b.target.wants/baton-b-shutdown.service')
+    last = read_after_writing('b.service.d/zz-baton-permit.conf', 'b.target.wants/baton-b-shutdown.service')
     subprocess.run(['umount', '/etc/systemd/system'], check=True)
     shutil.rmtree('/run/systemd')
     equal(len(set(prints)), len(names))

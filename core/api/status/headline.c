@@ -81,6 +81,14 @@ static void describe_service(const json_t *group, struct headline *headline)
     }
 }
 
+static void add_standbys(const json_t *group, struct headline *headline)
+{
+    struct problem standbys = {0};
+
+    problem_describe_standbys(group, &standbys);
+    APPEND(headline->text, "%s", standbys.cause);
+}
+
 static void add_failback(const json_t *group, struct headline *headline)
 {
     const json_t *failback = json_object_get(group, "failback");
@@ -138,15 +146,15 @@ void headline_compute(const json_t *group, struct headline *headline)
     if (headline->level != HEADLINE_OK) {
         bool ends_by_itself = headline->busy && headline->level == HEADLINE_WARNING;
 
+        if (member_equals(worst, "code", "dependent-units")) { /* It says nothing of a failover. */
+            add_standbys(group, headline);
+        }
         APPEND(headline->text, "%s", get_string(worst, "cause"));
         APPEND(headline->advice, "%s", ends_by_itself ? "" : get_string(worst, "advice"));
     } else if (member_is_true(group, "shadow")) {
         APPEND(headline->text, "This batond runs in shadow mode, and moves nothing.");
     } else {
-        struct problem standbys = {0};
-
-        problem_describe_standbys(group, &standbys);
-        APPEND(headline->text, "%s", standbys.cause);
+        add_standbys(group, headline);
     }
     add_failback(group, headline);
     add_circumstances(problems, headline);

@@ -18,7 +18,7 @@ struct headline {
     bool busy;        /* Baton is moving or repairing the service */
     char state[160];  /* service state, after the group's name: "is DOWN for 10 s" */
     char text[1024];  /* the cause of the service's state, in complete sentences */
-    char advice[384]; /* advice for the operator, ending with a command; "" if none */
+    char advice[512]; /* advice for the operator, ending with a command; "" if none */
 };
 
 /* Computes the headline from the JSON that control_json_status returns. */

@@ -23,7 +23,7 @@ struct problem {
     bool busy;        /* Baton is moving or repairing the service */
     char effect[160]; /* "is stopped"; "" if the probes tell the state of the service */
     char cause[1024]; /* complete sentences */
-    char advice[384];
+    char advice[512];
 };
 
 /* Adds a copy of `problem` to the list. */

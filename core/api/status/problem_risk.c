@@ -158,7 +158,7 @@ static void find_colocation(const json_t *group, json_t *problems)
 bool problem_is_advisory(const json_t *check)
 {
     return member_equals(check, "name", "certificates") || member_equals(check, "name", "clock") ||
-           member_equals(check, "name", "drill");
+           member_equals(check, "name", "drill") || member_equals(check, "name", "dependents");
 }
 
 static void describe_check(const json_t *check, struct problem *problem)
@@ -192,6 +192,28 @@ static void describe_check(const json_t *check, struct problem *problem)
     }
 }
 
+static bool has_found_dependents(const json_t *check)
+{
+    return member_equals(check, "name", "dependents") && member_equals(check, "outcome", "fail");
+}
+
+static void find_dependent_units(const json_t *group, json_t *problems)
+{
+    struct problem problem = {.code = "dependent-units"};
+    const json_t *check;
+    size_t i;
+
+    EACH_CHECK(group, i, check)
+    {
+        if (has_found_dependents(check)) {
+            APPEND(problem.cause, "%s.", get_string(check, "detail"));
+            APPEND(problem.advice, "To do: %s", get_string(check, "advice"));
+            problem_add(problems, &problem);
+            return;
+        }
+    }
+}
+
 static void find_unpassed_checks(const json_t *group, json_t *problems)
 {
     const json_t *check;
@@ -199,7 +221,8 @@ static void find_unpassed_checks(const json_t *group, json_t *problems)
 
     EACH_CHECK(group, i, check)
     {
-        if (member_equals(check, "outcome", "ok") || !has_text(check, "since")) {
+        if (member_equals(check, "outcome", "ok") || !has_text(check, "since") ||
+            has_found_dependents(check)) {
             continue;
         }
         struct problem problem = {
@@ -259,5 +282,6 @@ void problem_find_risks(const json_t *group, json_t *problems)
         }
     }
     find_colocation(group, problems);
+    find_dependent_units(group, problems); /* last, so that it takes no other's headline */
     find_missing_fence(group, problems);
 }

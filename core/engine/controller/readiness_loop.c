@@ -275,21 +275,49 @@ static void on_retry_timer(void *arg, uint64_t request, const struct world_resul
     }
 }
 
-/* Counts a successful planned move as a drill, and makes the check for a recent drill run next. */
-void readiness_loop_handle_record(struct controller *c, const struct group_record *record)
+/* Returns the index of the first check with this name, or -1. */
+static int find_named_check(const struct readiness *checks, const char *name)
 {
-    int i;
-
-    if (record->kind == GROUP_REC_MOVE_END && record->outcome == (int)GROUP_OK &&
-        (record->move_kind == (int)GROUP_MOVE_FAILBACK ||
-         record->move_kind == (int)GROUP_MOVE_MANUAL)) {
-        c->ready.drilled_ms = c->world->ops->wall_ms(c->world);
-        for (i = 0; c->ready.checks != NULL && i < readiness_count(c->ready.checks); i++) {
-            if (strcmp(readiness_get_item(c->ready.checks, i)->name, "drill") == 0) {
-                c->ready.next = i;
-            }
+    for (int i = 0; checks != NULL && i < readiness_count(checks); i++) {
+        if (strcmp(readiness_get_item(checks, i)->name, name) == 0) {
+            return i;
         }
     }
+    return -1;
+}
+
+/* Counts a planned move as a drill, and makes the check for a recent drill run next. */
+static void count_drill(struct controller *c)
+{
+    int index = find_named_check(c->ready.checks, "drill");
+
+    c->ready.drilled_ms = c->world->ops->wall_ms(c->world);
+    if (index >= 0) {
+        c->ready.next = index;
+    }
+}
+
+/* A stop may have ended a unit that was installed after the last check. */
+static void recheck_dependents(struct controller *c)
+{
+    int index = find_named_check(c->ready.checks, "dependents");
+
+    if (index >= 0 && c->ready.reported && c->ready.unconfirmed < 0) {
+        c->ready.unconfirmed = index;
+        arm_timer(c, READY_FIRST_MS);
+    }
+}
+
+void readiness_loop_handle_record(struct controller *c, const struct group_record *record)
+{
+    if (record->kind != GROUP_REC_MOVE_END || record->outcome != (int)GROUP_OK) {
+        return;
+    }
+    if (record->move_kind == (int)GROUP_MOVE_FAILBACK ||
+        record->move_kind == (int)GROUP_MOVE_MANUAL) {
+        count_drill(c);
+    }
+    recheck_dependents(c);
 }
 
 void readiness_loop_start(struct controller *c)

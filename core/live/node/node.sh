@@ -674,7 +674,7 @@ list_unit_states() {
 list_unit_files() {
     cat /proc/sys/kernel/random/boot_id
     stat -c %y /run/systemd /lib/systemd/system
-    find /etc/systemd/system/ ! -type d ! -name 'baton-*-shutdown.service' ! -name 50-baton-permit.conf \
+    find /etc/systemd/system/ ! -type d ! -name 'baton-*-shutdown.service' ! -name '*-baton-permit.conf' \
         ! -name '.baton-*' -exec stat -c '%n %z' {} +
 }
 

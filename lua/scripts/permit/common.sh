@@ -2,7 +2,11 @@
 # Functions for the permit, a file that is the start condition of a group's units. Each grant or revocation leaves a new
 # stamp beside it, so that a request that was based on an older status can be refused.
 PERMITS=/run/baton-permit
-DROP_IN=50-baton-permit.conf
+
+# The name sorts after an override.conf that resets the conditions. The drop-in is in ROOT/systemd/system/UNIT.d.
+DROP_IN=zz-baton-permit.conf
+OLD_DROP_IN=50-baton-permit.conf # of version 3.0
+DROP_IN_ROOTS='/etc /run /usr/local/lib' # in systemd's order of precedence
 
 # read_stamp GROUP: sets $stamp.
 read_stamp() {
@@ -46,12 +50,17 @@ read_drop_in() {
     return 1
 }
 
-# find_guard UNIT: like read_drop_in, for the drop-in of a unit. A required unit has none.
+# find_guard UNIT: like read_drop_in, for the drop-in of a unit, and sets $guard_file. A required unit has none.
 find_guard() {
-    for drop_in_base in "/etc/systemd/system/$1" "/run/systemd/system/$1"; do
-        if read_drop_in "$drop_in_base.d/$DROP_IN" || read_drop_in "$drop_in_base.service.d/$DROP_IN"; then
-            return 0
-        fi
+    for guard_name in $DROP_IN $OLD_DROP_IN; do
+        for guard_root in $DROP_IN_ROOTS; do
+            for guard_unit in "$1" "$1.service"; do
+                guard_file=$guard_root/systemd/system/$guard_unit.d/$guard_name
+                if read_drop_in "$guard_file"; then
+                    return 0
+                fi
+            done
+        done
     done
     return 1
 }

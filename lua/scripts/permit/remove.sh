@@ -34,14 +34,7 @@ remove_group() {
 
 enable_units() {
     for name in $units; do
-        for link in $(list_generated_links "$name" ''); do
-            if [ "$(readlink "$link")" = /dev/null ]; then
-                rm -f "$link" || return
-            fi
-        done
-        if [ "$(systemctl is-enabled -- "$name" 2>/dev/null)" = disabled ] && is_writable /etc/systemd/system; then
-            systemctl --quiet --no-reload enable -- "$name" || return
-        fi
+        enable_unit "$name" || return
     done
 }
 
@@ -49,7 +42,7 @@ disable_units() {
     members=$units
     for drop_in in $drop_ins; do
         get_guarded_unit "$drop_in"
-        members="$members $guarded"
+        members="$guarded $members"
     done
     for name in $members; do
         disable_unit "$name" "$members" || return

@@ -6,8 +6,8 @@
 # mount points and devices of the group's disks that have no permit, one on each line, and $5 its guarded units.
 is_guarded() {
     case $1 in
-    has) [ -s "/etc/systemd/system/$main_unit.d/$DROP_IN" ] ;;
-    gets) controls_systemd && is_writable /etc/systemd/system ;;
+    has) find_guard "$main_unit" && [ "${guard_file#/run/}" = "$guard_file" ] ;;
+    gets) controls_systemd && [ "$(choose_drop_in_root)" != /run ] ;;
     *) false ;;
     esac
 }
@@ -19,7 +19,8 @@ check_mounts() {
             continue
         fi
         if systemctl show --value -p What,Where -- "$mount" | sed 's,^/dev/drbd.*,/dev/drbd,' | grep -qxF -e "$1"; then
-            report_autostart "enabled:$enabled, which pulls in $mount" "systemctl disable$enabled"
+            report_autostart "enabled:$enabled, which pulls in $mount" \
+                "remove that mount from /etc/fstab, or run: systemctl disable$enabled"
         fi
     done
 }

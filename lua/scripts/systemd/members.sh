@@ -22,9 +22,7 @@ is_essential() { is_in "$id" "$main_unit $needed"; }
 # are_all_seen PROPERTY…: true if those properties list only units of the service.
 are_all_seen() {
     get_units "$@"
-    for user in $value; do
-        is_in "$user" "$seen" || return 1
-    done
+    are_all_in "$value" "$seen"
 }
 
 # has_lost_file UNIT: true for a needed unit that has no PartOf= because its file was removed or masked while it ran.
@@ -110,7 +108,33 @@ visit_unit() {
     queue_members
 }
 
+# True for a unit that only pulls in other units, as Debian's postgresql.service does.
+is_hollow() { systemctl show -p ExecStart -- "$1" | grep -q 'path=[/usr]*/bin/true '; }
+
 is_target() { [ "${1##*.}" = target ]; }
+
+# are_all_in LIST OTHER_LIST
+are_all_in() {
+    for word in $1; do
+        is_in "$word" "$2" || return 1
+    done
+}
+
+# Sets $needed to the units that the main unit wanted at its start. One that it has gained since, such as a new cluster
+# of PostgreSQL, is not missed while it is stopped, unless it has replaced another.
+find_needed() {
+    get_wanted
+    for word in $wanted; do
+        needed="$needed $word"
+    done
+    [ "$unit_state" = running ] || return 0
+    { read -r noted_start noted_units <"$NOTES/$id.needed"; } 2>/dev/null || noted_start=none
+    if [ "$noted_start" = "$invocation" ] && are_all_in "$noted_units" "$needed"; then
+        needed=$noted_units
+    else
+        write_note "$id.needed" "$invocation$needed"
+    fi
+}
 
 read_service() {
     read_unit "$1"
@@ -118,10 +142,7 @@ read_service() {
     main_unit=$id cause=$id seen=$id
     present='' needed='' unread=''
     if is_target "$id" || [ "$sub" = exited ]; then
-        get_wanted
-        for word in $wanted; do
-            needed="$needed $word"
-        done
+        find_needed
     fi
     visit_unit "${2:-}"
     while [ -n "$unread" ]; do

@@ -33,11 +33,23 @@ print_start_error() {
     esac
 }
 
+# `systemctl reload postfix` reaches the instance $1 only while that umbrella is active. No other instance is started.
+activate_umbrella() {
+    case $1 in
+    *@*) umbrella=${1%%@*}.service ;;
+    *) return 0 ;;
+    esac
+    if is_hollow "$umbrella"; then
+        systemctl start --no-block --job-mode=ignore-dependencies -- "$umbrella" 2>/dev/null
+    fi
+}
+
 grant_permit_of "$1" || exit 1
 if ! try_start "$1" && ! retry_without_limit "$1"; then
     print_start_error "$1" >&2
     exit 1
 fi
+activate_umbrella "$1"
 read_report "$1" reset_start_limit
 if [ "$state" = failed ]; then
     # The start of a unit that is active already revives no dead daemon, and does not always start its members.

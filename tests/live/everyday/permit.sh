@@ -1,5 +1,6 @@
 #!/bin/bash
 # Six ways to start a unit, in six states of its group. Only the owner ever starts it, and the owner's restart works.
+# The permit survives each verb of systemctl, and a unit that it bars or that stops with the service is named.
 # shellcheck source=tests/live/everyday/common
 . "$(dirname "$0")/common"
 lab_enter systemd "$@"
@@ -44,7 +45,74 @@ try_ways() { # STATE OTHER [OWNER]
     done
 }
 
+# Besides records.service, the permit bars a template and an init script.
+install_members() { # SERVER
+    local units=/usr/lib/systemd/system
+    printf '%s\n' '[Unit]' PartOf=records.service '[Service]' Type=oneshot 'ExecStart=touch /opt/started' '[Install]' \
+        WantedBy=multi-user.target | lab_write "$1" $units/worker@.service
+    printf '%s\n' '#!/bin/sh' '### BEGIN INIT INFO' '# Provides: legacy' '# Default-Start: 2 3 4 5' '### END INIT INFO' \
+        'touch /opt/started' | lab_write "$1" /etc/init.d/legacy 755
+    printf '[Unit]\nPartOf=records.service\n' | lab_write "$1" $units/legacy.service.d/member.conf
+    lab_write "$1" /opt/editor 755 <<'END'
+#!/bin/sh
+for file; do
+    [ ! -f "$file" ] || sed -i '/^### Anything between/a [Unit]\nConditionPathExists=' "$file"
+done
+END
+    on "$1" "cp /etc/systemd/system/records.service $units; cp $units/records.service /opt; systemctl daemon-reload"
+}
+
+MEMBERS='records worker@a legacy'
+# Each row runs on the result of those before it. The editor resets the unit's conditions.
+VERBS=(
+    "systemctl disable $MEMBERS"
+    "systemctl enable $MEMBERS"
+    "systemctl reenable records worker@a"
+    "systemctl preset records worker@a"
+    "systemctl add-wants graphical.target records worker@a"
+    "systemctl add-requires graphical.target records worker@a"
+    "systemctl set-property records CPUWeight=50"
+    "script -qec 'systemctl edit $MEMBERS' /dev/null; grep -x ConditionPathExists= /etc/systemd/system/records.service.d/override.conf"
+    "script -qec 'systemctl edit --full $MEMBERS' /dev/null"
+    "systemctl revert $MEMBERS worker@.service"
+    "script -qec 'systemctl edit --runtime records' /dev/null"
+    "systemctl mask records worker@.service; systemctl unmask records worker@.service"
+    "systemctl link /opt/records.service"
+    "systemctl set-default multi-user.target"
+    "systemctl preset-all || :"
+    "rm -rf /etc/systemd/system/*.service.d; systemctl daemon-reload" # as Puppet does
+)
+survives() { # COMMAND
+    on server02 "export SYSTEMD_EDITOR=/opt/editor; $1
+        systemctl restart $MEMBERS; test ! -e /opt/started; ! systemctl is-active records"
+}
+
+# NAME, whether Baton must name it, the unit that wants it, and its dependency.
+COMPANIONS='part     yes multi-user.target PartOf=records.service
+            bound    yes multi-user.target BindsTo=records.service
+            needs    yes multi-user.target Requires=records.service
+            expects  yes multi-user.target Requisite=records.service
+            follows  yes multi-user.target StopPropagatedFrom=records.service
+            indirect yes multi-user.target Requires=needs.service
+            wants    no  multi-user.target Wants=records.service
+            after    no  multi-user.target After=records.service
+            milter   no  records.service   PartOf=records.service'
+list_companions() { awk -v named="${1:-}" '$2 ~ named { print $1 }' <<<"$COMPANIONS" | sort | xargs; }
+
+install_companions() { # SERVER
+    local name wanted_by dependency
+    while read -r name _ wanted_by dependency; do
+        printf '%s\n' '[Unit]' "$dependency" '[Service]' 'ExecStart=sleep infinity' '[Install]' "WantedBy=$wanted_by" |
+            lab_write "$1" "/etc/systemd/system/$name.service"
+    done <<<"$COMPANIONS"
+    on "$1" "systemctl --quiet enable $(list_companions)"
+}
+print_advice() { lab_status '.problems[] | select(.code == "dependent-units" and .severity == "warning") | .advice'; }
+names_companions() { "$@" | grep -oP '<unit name="\K\w+' | sort -u | xargs | diff - <(list_companions yes); }
+runs_companions() { ! on "$1" "systemctl is-active $(list_companions yes) milter" | grep -vx active; }
+
 lab_each install_ways
+install_members server02
 lab_guard fence=hook failback=false
 try_ways running server02 server01
 require "all is well" settles_on server01
@@ -79,6 +147,30 @@ try_ways fenced server02 server01
 lab_reconnect
 require "all is well" settles_on server01
 
+config=$LAB_DIR/controller/baton.xml
+check "units that nobody uses are not named" not print_advice
+lab_each install_companions
+require "the group restarts" lab_baton restart
+check "the status names the companions that stay stopped" wait_for 30 names_companions print_advice
+check "so does preflight" names_companions lab_baton preflight --config "$config"
+sed -i "s,</resources>,$(print_advice | grep -o '<unit.*/>')&," "$config"
+require "the advised lines are added" lab_baton reload
+check "... and the companions run" wait_for 30 runs_companions server01
+
+lab_stop_batond
+sed -i 's/group name="mail"/group name="renamed"/' "$config"
+LAB_GROUP=renamed
+lab_start_batond
+require "a renamed group is ready" wait_for 60 lab_headline_has 'server02 is ready'
+check "... and its standby's unit is enabled" on server02 'systemctl is-enabled records'
+require "the group moves" lab_baton failover --wait
+check "... with its companions" runs_companions server02
+require "all is well" settles_on server02
+require "the group moves back" lab_baton failback --wait
+
 lab_stop_batond KILL 2>/dev/null
 try_ways "no controller" server02 server01
 check "no controller: Restart= works" restarts lab_kill_service server01
+for verb in "${VERBS[@]}"; do
+    check "the permit survives: $verb" survives "$verb"
+done

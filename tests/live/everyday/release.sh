@@ -11,7 +11,7 @@ lab_configure_groups <<END
   <node name="a" address="$LAB_NET.18"><ssh/></node></group>
 END
 has_drop_in() { on "$1" 'systemctl show -p DropInPaths records | grep baton'; }
-is_clean() { on "$1" '! find /etc/systemd /run/systemd/system /usr/local/sbin /var/lib/baton-* /run/baton-permit \
+is_clean() { on "$1" '! find /etc/systemd /run/systemd/system /usr/local /var/lib/baton-* /run/baton-permit \
     ! -type d -path "*baton*" | grep .' && not has_drop_in "$1"; }
 cleaned_at() { on "$1" 'date -r /usr/local/sbin +%s%N'; }
 are_clean() { is_clean server01 && is_clean server02; }

@@ -19,8 +19,9 @@ LAB_GROUP_XML="<fence kind=\"agent\" agent=\"$LAB_DIR/agent\">
     $(printf '<set node="%s" name="plug" value="%s"/>' server0{1,1,2,2})</fence>"
 status_has() { lab_baton status --json | grep -F "$1"; }
 lab_on server01 systemctl --quiet enable records
-# With a read-only /etc, server02 gets no permanent drop-in.
-lab_on server02 sh -ec 'systemctl --quiet enable records; mount --bind -o ro /etc/systemd/system /etc/systemd/system'
+# With a read-only /etc and /usr/local, server02 gets no permanent drop-in.
+lab_on server02 sh -ec 'systemctl --quiet enable records; mount --bind -o ro /etc/systemd/system /etc/systemd/system
+    mount --bind -o ro /usr/local /usr/local'
 lab_guard "${LAB_QUICK[@]}"
 require "Baton knows what starts at boot" wait_for 70 not status_has "not known yet whether a resource starts"
 

@@ -122,7 +122,7 @@ check "apt removes the packages" on apt-get remove -y batond baton baton-doc
 check "nothing of Baton runs" on find /proc -maxdepth 1 \( -user baton -o -user baton-hooks \) -exec false {} +
 for host in server01 server02; do
     check "$host has no drop-in, unit or command of a node" lab_on $host sh -c '
-        ! find /etc/systemd/system /usr/local/sbin /run/baton-permit -type f -path "*baton*" ! -name override.conf | grep .'
+        ! find /etc/systemd/system /usr/local /run/baton-permit -type f -path "*baton*" ! -name override.conf | grep .'
 done
 check "the owner's unit starts at boot" on systemctl is-enabled records
 check "the standby's does not" not lab_on server02 systemctl is-enabled records

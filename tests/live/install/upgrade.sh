@@ -51,7 +51,7 @@ is_untouched() { wait_for 90 lab_all_well "$active" && diff <(echo "$before") <(
 move_to() { lab_baton failover --to "$1" --wait && wait_for 90 lab_all_well "$1" && active=$1 && before=$(fingerprint); }
 
 is_converted() { # SERVER
-    lab_on "$1" sh -c 'systemctl show -p DropInPaths records | grep "/etc/.*baton" &&
+    lab_on "$1" sh -c 'systemctl show -p DropInPaths records | grep "/usr/local/.*baton" &&
         ! find /run/baton-standby /run/systemd/system -name "*baton-standby*" | grep .'
 }
 

@@ -14,8 +14,9 @@ dead=${GROUPS_FENCE/fence_lab\"/fence_dead\" timeout=\"10\"}
 { LAB_GROUP_XML='<readiness enabled="no"/>' lab_group_xml && groups_xml 1 12 "$dead$GROUPS_FENCE"; } | lab_configure_groups
 count_power() { diff <(grep -cx "$1" "$LAB_DIR/power") <(echo "$2"); }
 status_has() { lab_baton status --json | grep -oF "$1"; }
-# With a read-only /etc, server02 gets no permanent drop-in.
-lab_on server02 sh -ec 'systemctl --quiet enable records; mount --bind -o ro /etc/systemd/system /etc/systemd/system'
+# With a read-only /etc and /usr/local, server02 gets no permanent drop-in.
+lab_on server02 sh -ec 'systemctl --quiet enable records; mount --bind -o ro /etc/systemd/system /etc/systemd/system
+    mount --bind -o ro /usr/local /usr/local'
 lab_start_batond
 require "all groups run on server01" wait_for 90 groups_are server01 Active
 require "Baton knows what starts at boot" wait_for 70 not status_has "not known yet whether a resource starts"

@@ -34,7 +34,7 @@ check "... for the same reason" output_has "needs root's rights"
     lab_write server02 /etc/systemd/system/batond.service.d/root.conf
 require "batond starts as root" lab_on server02 sh -ec 'systemctl daemon-reload; systemctl start batond'
 require "... and adopts the service" wait_for 60 lab_all_well server01
-check "the local standby is guarded" wait_for 30 lab_on server02 test -e /etc/systemd/system/records.service.d/50-baton-permit.conf
+check "the local standby is guarded" wait_for 30 lab_on server02 test -d /usr/local/lib/systemd/system/records.service.d
 require "the service moves to the local node" lab_baton failover --wait
 check "... and the client follows" wait_for 10 lab_served_by server02
 require "the local node gets the shutdown unit" wait_for 30 lab_on server02 systemctl is-active "baton-$LAB_GROUP-shutdown"

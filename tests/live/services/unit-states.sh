@@ -44,6 +44,14 @@ check "a failed start is no failed stop" prints '^stopped' unit status unstarted
 wait_for 30 prints '^[3-9]' on_server systemctl show --value -p NRestarts exporter
 check "the crashes of a member that is not needed do not count" prints '^running restarts=0' unit status main
 
+write_unit db.service '[Unit]' Wants=db@main.service '[Service]' Type=oneshot RemainAfterExit=yes ExecStart=true
+write_unit db@.service '[Unit]' PartOf=db.service Before=db.service "${SERVICE[@]}"
+unit start db >/dev/null
+on_server systemctl --quiet add-wants db db@test
+check "a new instance of an umbrella is not missed" prints '^running' unit status db
+on_server sh -c 'systemctl start db@test; systemctl stop db@main'
+check "the instance that started with the umbrella is" prints '^failed' unit status db
+
 write_unit twice.service "${SERVICE[@]}" Restart=always RestartSec=2
 on_server systemctl start twice
 for count in 0 1 2; do
