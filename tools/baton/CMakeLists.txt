@@ -13,7 +13,6 @@ embed(install/new_ssh.c BATON_PROPERTIES_SH ../../lua/scripts/systemd/properties
 embed(install/new_ssh.c BATON_FAILED_STOP_SH ../../lua/scripts/systemd/failed_stop.sh)
 embed(install/new_ssh.c BATON_UNIT_SH ../../lua/scripts/systemd/unit.sh)
 embed(install/new_ssh.c BATON_MEMBERS_SH ../../lua/scripts/systemd/members.sh)
-embed(install/new_ssh.c BATON_UNIT_BOOT_SH ../../lua/scripts/systemd/boot.sh)
 embed(install/new_ssh.c BATON_NEW_ASKPASS_SH install/scripts/new_askpass.sh)
 embed(install/new_ssh.c BATON_KEYS_SH install/scripts/keys.sh)
 embed(install/new_ssh.c BATON_ACCOUNT_SH install/scripts/account.sh)

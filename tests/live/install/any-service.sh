@@ -62,7 +62,7 @@ serves() { # SERVER OTHER
 }
 for machine in "${LAB_NODES[@]}"; do
     check "the host key of $machine was shown" grep -F "$(cut -d' ' -f2 "$LAB_DIR/fingerprint.$machine")" "$LAB_DIR/new.server03"
-    check "Redis does not start at boot on $machine" test "$(lab_on "$machine" systemctl is-enabled redis-server)" = disabled
+    check "Redis stays enabled on $machine" lab_on "$machine" systemctl is-enabled redis-server
 done
 check "batond starts at boot" lab_on server03 systemctl is-enabled batond
 check "server02 serves what server01 wrote" wait_for 10 serves server02 server01

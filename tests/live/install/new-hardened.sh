@@ -56,13 +56,10 @@ check "without a usable account, the advice is about sudo" changes_nothing 1 NOP
 configure_sshd server02 'PermitRootLogin no'
 check "a failed check is undone" changes_nothing 1 "All changes were undone" "${new[@]}" --share /opt
 
-# `systemctl disable` runs this generator. Like Ctrl-C, the signal also reaches ssh.
-lab_write server02 /run/systemd/system-generators/hold 755 <<'END'
-#!/bin/sh
-: >/run/held && timeout 60 sh -c 'until [ -e /run/released ]; do sleep 0.05; done'
-END
-wait_for 60 lab_on server02 test -e /run/held && lab_on server03 sh -c 'kill -INT "-$(cat /run/new.pid)"' &&
-    lab_on server02 touch /run/released &
+# Like Ctrl-C, the signal also reaches ssh.
+manual_hold_key server02
+wait_for 60 lab_on server02 test -e /tmp/held && lab_on server03 sh -c 'kill -INT "-$(cat /run/new.pid)"' &&
+    lab_on server02 touch /tmp/released &
 check "Ctrl-C during a change is undone" changes_nothing 130 "All changes were undone" "${new[@]}"
 
 process=$(lab_on server01 systemctl show -p MainPID redis-server)

@@ -32,6 +32,12 @@ END
         printf "[Service]\nExecStart=/opt/listen 127.0.0.1 9000\nRuntimeDirectory=backend\n" >backend.service
         printf "[Service]\nExecStart=/opt/listen 0.0.0.0 2121\n" >greeter.service
         printf "[Service]\nExecStart=/bin/true\nRemainAfterExit=yes\n" >hollow.service
+        printf "[Unit]\nWants=db@2201.service db@2202.service\n" | cat hollow.service - >db.service
+        printf "[Unit]\nPartOf=db.service\n[Service]\nExecStart=/opt/listen 0.0.0.0 %%i\n" >db@.service
+        printf "[Service]\nType=oneshot\nExecStart=date\n" >invoices.service
+        printf "[Timer]\nOnCalendar=monthly\nUnit=invoices.service\n" >monthly.timer
+        printf "[Service]\nExecStart=date\n" >report.service
+        printf "[Timer]\nOnCalendar=monthly\n" >report.timer
         systemctl daemon-reload; systemctl start backend greeter' && service_install "$1"
 }
 lab_each install_units && service_start server01 && lab_start_client && lab_install_baton server03 &&
@@ -49,18 +55,27 @@ plans() { # WORDS OPTION…
 }
 is_served() { lab_on client python3 -c "import urllib.request as u; u.urlopen('http://$LAB_FLOATING:8123', timeout=2)"; }
 
-check "Postfix is suggested, not its instance" plans 'Services found: postfix.service, dovecot.service'
+check "Postfix's instance is suggested" plans 'Services found: postfix@-.service, dovecot.service'
 check "mail gets the mail policy" plans 'postfix-floating-ip.lua"><set name="standby" value="hot"/>' --unit postfix
 check "... cold, with a unit that may not run twice" plans 'value="cold"' --unit postfix,redis-server
 check "... whose port is found while it is stopped" has_said '<unit name="redis-server.service" port="6379"/>'
-check "... or only its ports" plans '<unit name="dovecot.service" port="143"/> <unit name="postfix.service" port="25"/>' \
+check "... or only its ports" plans '<unit name="dovecot.service" port="143"/> <unit name="postfix@-.service" port="25"/>' \
     --unit postfix --mail-policy none
 check "a hollow unit without instances is refused" plans 'only starts other units' --unit hollow
 check "a second --unit adds a unit" plans '<unit name="greeter.service" port="2121" expect="220"/> <unit name="backend.service"/>' \
     --unit greeter --unit backend
 check "... the limits name UDP" has_said 'greeter.service fails on UDP port 2121'
 check "... and a unit without a probe" has_said 'backend.service hangs'
-check "a companion can be declined" plans '"bt0"/> <unit name="nginx.service" port="8123"/>' --unit nginx --with none
+check "a companion can be declined" plans '"bt0"/> <unit name="postfix@-.service"' --unit postfix --with none
+check "a unit on a configured TCP port is not preselected" plans '"bt0"/> <unit name="nginx.service" port="8123"/>' --unit nginx
+check "... but named" has_said 'backend.service listens on 9000'
+check "a job is suggested by its timer" plans 'monthly.timer'
+check "... and only so" not has_said 'invoices.service'
+check "a job is refused" plans 'Guard its timer instead: --unit monthly.timer' --unit invoices
+check "... also without Type=oneshot" plans 'instead: --unit report.timer' --unit report
+check "an umbrella over several idle instances is refused" plans 'guard: db@2201.service, db@2202.service' --unit db
+lab_on server01 systemctl start db@2202
+check "the instance that serves is chosen" plans '<unit name="db@2202.service" port="2202"' --unit db
 
 # A user poses as greeter.service on the port of nginx's backend: by the name of a control group, a process and a socket.
 lab_write server01 /opt/pose 755 <<'END'
@@ -80,7 +95,7 @@ require "a user forges listeners" lab_on server01 sh -ec '
         echo $$ >"$group/greeter.service/cgroup.procs"
     done
     exec setpriv --reuid nobody /opt/pose "$0"'
-check "... which add no unit" plans '"bt0"/> <unit name="backend.service"/> <unit name="nginx.service"' --unit nginx
+check "... which add no unit" plans 'Baton moves backend.service only if' --unit nginx
 lab_on server01 systemctl stop poser.scope
 
 # The name of this second backend is a part of the first one's.
@@ -93,14 +108,14 @@ ExecStart=python3 -c "import os, signal, socket as s; u = s.create_server('/run/
 END
 done
 lab_on server02 systemctl start end
-check "a backend on a Unix socket is proposed" plans '<unit name="backend.service"/> <unit name="end.service"/>' --unit nginx
+check "a backend on a Unix socket is proposed" plans '"bt0"/> <unit name="end.service"/>' --unit nginx
 lab_on server02 systemctl stop end
 
 lab_on server01 sh -c 'systemctl start nginx; touch /run/backend/broken'
 check "a page that fails is not proposed" plans '503 on every page of nginx.service' --unit nginx
 check "... and is refused" plans 'the page http://shop.test:8123/ fails' --unit nginx --page http://shop.test:8123/
 lab_on server01 rm /run/backend/broken
-new --unit nginx --take-over >/dev/null
+new --unit nginx --with backend --take-over >/dev/null
 require "a web server is guarded" has_said 'nginx is ready for a failover'
 check "... with its backend and a page" has_said '<unit name="backend.service"/> <unit name="nginx.service" port="8123" page="/"/>'
 check "... the standby's backend is stopped" not lab_on server02 systemctl is-active backend

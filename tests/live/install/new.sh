@@ -38,7 +38,7 @@ state() {
     lab_on server03 sh -c 'ls -A /etc/baton; cat /etc/baton/baton.xml; pgrep -f "^ssh: /tmp/baton-new"'
     for host in "${LAB_NODES[@]}"; do
         lab_on "$host" sh -c 'grep "" ~/.ssh/authorized_keys; systemctl show -p MainPID -p UnitFileState redis-server other
-            find /etc/systemd/system /usr/local/sbin -name "*baton*"'
+            find /etc/systemd/system /usr/local -name "*baton*"'
     done
 } 2>/dev/null
 is_as_before() { state | diff "$LAB_DIR/before" -; }
@@ -75,7 +75,7 @@ check "a missing unit is refused" refuses 1 "server01 has no unit reddis" "${fla
 check "an address of another machine is refused" refuses 1 "another machine answers" "${flags[@]}" --address "$(lab_address client)" --yes
 check "an address of another network is refused" refuses 2 "in no network" "${flags[@]}" --address 10.77.1.100 --yes
 check "a webhook without TLS is refused" refuses 2 "use https://" "${flags[@]}" --notify http://chat.test/a1 --yes
-check "--dry-run prints the plan" refuses 0 "disable redis-server.service at boot on server02" "${flags[@]}" --dry-run --yes
+check "--dry-run prints the plan" refuses 0 "start redis-server.service on server01" "${flags[@]}" --dry-run --yes
 check "nothing is done without --yes" refuses 2 --yes "${flags[@]}"
 check "a directory that is not shared: all changes are undone" refuses 1 "same share" "${flags[@]}" --share /opt --yes
 check "self-fencing needs a share" refuses 1 "the group has no share" "${flags[@]}" --fence self --yes
@@ -84,13 +84,9 @@ check "... and is refused in a container" refuses 1 "server01: the node has no k
 check "... where it is not offered" refuses 0 "Self-fencing is not possible" "${flags[@]}" --share "$LAB_SHARE" --dry-run
 check "another kind of fence refers to the manual" refuses 2 "baton-fencing(7)" "${flags[@]}" --fence ipmi --yes
 
-# `systemctl disable` runs this generator, which blocks the command until the signal has been sent.
-lab_write server02 /etc/systemd/system-generators/hold 755 <<'END'
-#!/bin/sh
-: >/run/held && timeout 60 sh -c 'until [ -e /run/released ]; do sleep 0.05; done'
-END
-wait_for 60 lab_on server02 test -e /run/held && lab_on server03 sh -c 'kill "$(cat /run/new.pid)"' &&
-    lab_on server02 touch /run/released &
+manual_hold_key server02
+wait_for 60 lab_on server02 test -e /tmp/held && lab_on server03 sh -c 'kill "$(cat /run/new.pid)"' &&
+    lab_on server02 touch /tmp/released &
 check "a signal during the changes: all changes are undone" refuses 130 "All changes were undone" "${flags[@]}" --yes
 
 # ---- By options, as on stock Debian, where the package has started the service everywhere --------
@@ -109,8 +105,8 @@ lab_event reconnect
 check "... it says that there is no fence" grep -F "The group has no fence" "$LAB_DIR/said"
 check "... server01 serves alone" serves server01 server02
 check "... by the same process" test "$(lab_on server01 systemctl show -p MainPID redis-server)" = "$process"
-check "... the unit is disabled" not lab_on server02 systemctl is-enabled redis-server
-check "... and so is its socket" not lab_on server02 systemctl is-enabled redis-server.socket
+check "... the unit stays enabled" lab_on server02 systemctl is-enabled redis-server
+check "... and its socket is named" grep -F '<unit name="redis-server.socket"/>' "$LAB_DIR/said"
 check "... the key has a line of its own, only for the controller" \
     lab_on server02 sh -c "grep '^restrict,from=.$(lab_address server03). ssh-ed25519' ~/.ssh/authorized_keys"
 check "... Baton can move it" lab_baton failover redis-server --wait

@@ -58,6 +58,32 @@ play_reboot() { lab_reboot "$1" && wait_for 30 has_login "$1" && settles; }
 play_kill() { lab_ask with_connection kill_daemon "$@"; }
 play_boot() { lab_boot "$1" && settles && wait_for 40 is_resolved; }
 
+# The service's package stops and starts its units with the commands that debhelper writes, which start no disabled unit.
+# The next package takes until the service is back, or longer than an outage may last.
+play_upgrade() {
+    local dpkg status=0
+    build_package "$1" service "preinst=deb-systemd-invoke stop ${UNITS[*]}" "postinst=deb-systemd-invoke start ${UNITS[*]}"
+    build_package "$1" slow 'postinst=touch /run/slow; timeout 40 sh -c "while [ -e /run/slow ]; do sleep 0.2; done"'
+    lab_event asked
+    on "$1" 'dpkg --no-triggers --install /opt/service.deb /opt/slow.deb' &
+    dpkg=$!
+    wait_for 60 on "$1" 'test -e /run/slow' && lab_await_write 15 || status=1
+    on "$1" 'rm /run/slow'
+    wait $dpkg || status=1
+    lab_event asked-end
+    settles && lab_served_by "$1" && return $status
+}
+
+build_package() { # SERVER NAME SCRIPT=COMMAND…
+    local script
+    printf '%s\n' "Package: lab-$2" 'Version: 1' 'Architecture: all' 'Maintainer: lab' 'Description: lab' |
+        lab_write "$1" "/opt/$2/DEBIAN/control"
+    for script in "${@:3}"; do
+        printf '#!/bin/sh\n%s\n' "${script#*=}" | lab_write "$1" "/opt/$2/DEBIAN/${script%%=*}" 755
+    done
+    on "$1" "dpkg-deb --build /opt/$2"
+}
+
 # Before Baton has logged in again, "is ready" may date from before the reboot.
 has_login() { on "$1" 'journalctl --boot --unit ssh | grep Accepted'; }
 
@@ -141,6 +167,7 @@ require "the standby is ready" settles
 # Planned work comes first. After a fault, a false alarm would be hidden in the messages about that fault.
 play "a restart by hand" restart server01
 play "a second one" restart server01
+play "an upgrade that a slow package follows" upgrade server01
 check "Baton has only waited" not lab_log_has 'failover begins\|restart in place'
 play "a planned move with an open connection" move "$(find_active)"
 play "a reboot of the standby" reboot "$(find_standby)"

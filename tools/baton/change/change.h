@@ -27,11 +27,12 @@ struct change {
     char **xml;     /* the new text of each file of the configuration; NULL: it goes */
     int n_drafts;
     struct config_source *draft;
-    struct config *wanted;     /* loaded from `draft` */
-    json_t *saved;             /* by path: the text that a file had before it was written */
-    json_t *enabled, *running; /* names of units on the new server */
-    json_t *staying;           /* by name: groups that keep running on a "reinstalled" server */
-    json_t *left;              /* by server: why it could not be cleaned */
+    struct config *wanted; /* loaded from `draft` */
+    json_t *saved;         /* by path: the text that a file had before it was written */
+    json_t *running;       /* names of units on the new server */
+    json_t *enabled;       /* its Windows services that start at boot */
+    json_t *staying;       /* by name: groups that keep running on a "reinstalled" server */
+    json_t *left;          /* by server: why it could not be cleaned */
     bool has_paused, has_moved;
 };
 

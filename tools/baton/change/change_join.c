@@ -17,8 +17,8 @@ static bool inspect_units(struct change *change, const struct config_group *grou
     for (int i = 0; ok && i < rules->n_resources; i++) {
         if (strcmp(rules->resource[i].kind, wizard->on_windows ? "service" : "unit") == 0) {
             ok = new_inspect_unit(wizard, wizard->server, rules->resource[i].name);
-            if (ok && wizard->server->enabled) {
-                json_array_append_new(change->enabled, text_to_json(wizard->server->boot_units));
+            if (ok && wizard->on_windows && wizard->server->enabled) {
+                json_array_append_new(change->enabled, text_to_json(rules->resource[i].name));
             }
             if (ok && wizard->server->runs && !json_bool_at(change->staying, group->name)) {
                 json_array_append_new(change->running, text_to_json(rules->resource[i].name));

@@ -57,10 +57,14 @@ static bool detect_active_server(struct wizard *wizard)
     return true;
 }
 
-/* A proxy runs on all servers and must start at boot; a service that Baton moves must not. */
+/* A proxy runs on all servers and must start at boot. A unit that Baton moves stays as it is,
+ * because the permit bars it. The permit of a Windows service is its start type. */
 static bool must_change_autostart(const struct wizard *wizard, const struct new_server *server)
 {
-    return server->enabled != (wizard->shape == NEW_PROXY);
+    if (wizard->shape == NEW_PROXY) {
+        return !server->enabled;
+    }
+    return wizard->on_windows && server->enabled;
 }
 
 static bool must_stop_service(const struct wizard *wizard, const struct new_server *server)
@@ -213,9 +217,9 @@ int new_report_checks(struct wizard *wizard, const json_t *checks)
     static const char *const later[] = {"drill", "fence", "licence", NULL};
     static const char *const by_set_up[] = {
         "failover-config", "failover-same", "paths", "ports", "iis", "probes", NULL};
-    static const char *const warnings[] = {"announced",     "source-address", "clock",
-                                           "same-software", "same-postfix",   "same-dovecot",
-                                           "same-users",    "same-settings",  NULL};
+    static const char *const warnings[] = {
+        "announced",    "source-address", "clock",         "same-software", "same-postfix",
+        "same-dovecot", "same-users",     "same-settings", "dependents",    NULL};
     const json_t *check;
     int failed = 0;
     size_t i;

@@ -52,7 +52,6 @@ enum new_shape {
 struct new_unit_state {
     bool runs, is_complete; /* Some of its parts run; all of them do. */
     bool enabled;
-    char boot_units[2 * NEW_WORD_SIZE];
 };
 
 /* A systemd unit or a Windows service. */
@@ -289,7 +288,7 @@ const char *new_find_property(
     const struct new_server *server, const char *kind, const char *prefix, char separator);
 bool new_has_property(const struct new_server *server, const char *kind, const char *text);
 
-/* Sets the server's `runs`, `enabled` and `boot_units`. Fails if it lacks the unit or service. */
+/* Sets the server's `runs` and `enabled`. Fails if it lacks the unit or service. */
 bool new_inspect_unit(struct wizard *wizard, struct new_server *server, const char *unit);
 bool new_control_units(
     struct wizard *wizard, struct new_server *server, const char *verb, const char *units);

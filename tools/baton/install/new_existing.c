@@ -163,7 +163,7 @@ static json_t *describe_group(const struct config_group *group)
 
 static bool is_same_unit(const struct config_group *group, const char *unit, const char *given)
 {
-    char full[NEW_WORD_SIZE];
+    char full[NEW_WORD_SIZE], umbrella[NEW_WORD_SIZE];
     const char *name = given;
 
     if (config_node_is_windows(group->node)) {
@@ -176,7 +176,9 @@ static bool is_same_unit(const struct config_group *group, const char *unit, con
     if (new_get_mail_port(name) != 0 && new_get_mail_port(name) == new_get_mail_port(unit)) {
         return true;
     }
-    return is_equal(unit, given) || is_equal(unit, name);
+    /* For an umbrella such as postgresql.service, the wizard has written its instance. */
+    snprintf(umbrella, sizeof umbrella, "%.*s.service", (int)strcspn(unit, "@"), unit);
+    return is_equal(unit, given) || is_equal(unit, name) || is_equal(umbrella, name);
 }
 
 /* Returns true if one of the values under `key` is the given unit. */

@@ -119,6 +119,16 @@ static bool find_candidate_units(struct wizard *wizard)
     return ok;
 }
 
+static bool is_likely_service(const struct wizard *wizard, const char *unit)
+{
+    for (int i = 0; i < wizard->n_servers; i++) {
+        if (new_has_property(&wizard->server[i], "likely", unit)) {
+            return true;
+        }
+    }
+    return wizard->on_windows;
+}
+
 static bool prompt_service(struct wizard *wizard)
 {
     struct question unit = {"Which service?", "--unit", .set = new_set_units};
@@ -129,6 +139,9 @@ static bool prompt_service(struct wizard *wizard)
         return false;
     } else {
         unit.suggestion = print_suggestions(wizard, "unit", 1, "Services found");
+        if (unit.suggestion != NULL && !is_likely_service(wizard, unit.suggestion)) {
+            unit.suggestion = NULL;
+        }
         unit.fallback = new_get_property(wizard->server, "smartermail", 0);
     }
     if (!new_get_answer(wizard, &unit)) {

@@ -68,7 +68,7 @@ bool new_has_property(const struct new_server *server, const char *kind, const c
 
 bool new_inspect_unit(struct wizard *wizard, struct new_server *server, const char *unit)
 {
-    const char *id, *units;
+    const char *id;
 
     if (!new_inspect_server(wizard, server, "inspect the unit", "print_unit_state", unit, "")) {
         return false;
@@ -83,11 +83,7 @@ bool new_inspect_unit(struct wizard *wizard, struct new_server *server, const ch
     }
     server->runs = !new_has_property(server, "ActiveState", "inactive") &&
                    !new_has_property(server, "ActiveState", "failed");
-    /* A service also starts at boot if its socket or another of its units does. */
-    units = new_get_property(server, "boots", 0);
-    units = units != NULL && units[0] != '\0' ? units : NULL;
-    server->enabled = units != NULL || new_has_property(server, "UnitFileState", "enabled");
-    text_copy(server->boot_units, sizeof server->boot_units, units != NULL ? units : id);
+    server->enabled = new_has_property(server, "UnitFileState", "enabled");
     return true;
 }
 
@@ -114,10 +110,8 @@ bool new_control_service(struct wizard *wizard, struct new_server *server, const
         const struct new_unit *unit = new_get_ordered_unit(wizard, rank);
         const struct new_unit_state *state = &unit->on[server - wizard->server];
 
-        if (!at_boot) {
+        if (!at_boot || state->enabled == server->enabled) {
             ok = new_control_units(wizard, server, verb, unit->name);
-        } else if (state->enabled == server->enabled) {
-            ok = new_control_units(wizard, server, verb, state->boot_units);
         }
     }
     return ok;

@@ -29,7 +29,6 @@ EMBED_TEXT(new_properties_sh, BATON_PROPERTIES_SH);
 EMBED_TEXT(new_failed_stop_sh, BATON_FAILED_STOP_SH);
 EMBED_TEXT(new_unit_sh, BATON_UNIT_SH);
 EMBED_TEXT(new_members_sh, BATON_MEMBERS_SH);
-EMBED_TEXT(new_unit_boot_sh, BATON_UNIT_BOOT_SH);
 EMBED_TEXT(new_askpass_sh, BATON_NEW_ASKPASS_SH);
 EMBED_TEXT(new_keys_sh, BATON_KEYS_SH);
 EMBED_TEXT(new_account_sh, BATON_ACCOUNT_SH);
@@ -338,10 +337,9 @@ bool new_ssh_run(
     char *functions = node_script_library();
     char *call = ssh_quote_argv((const char *[]){function, first, second, NULL});
     char *input = text_format_alloc(
-        "%s\n%s\n%s%s%s%s%s%s%s%s%s%s%s", server->password != NULL ? server->password : "",
-        functions, new_cgroup_sh, new_properties_sh, new_failed_stop_sh, new_unit_sh,
-        new_members_sh, new_unit_boot_sh, new_undo_sh, new_keys_sh, new_account_sh, new_server_sh,
-        call);
+        "%s\n%s\n%s%s%s%s%s%s%s%s%s%s", server->password != NULL ? server->password : "", functions,
+        new_cgroup_sh, new_properties_sh, new_failed_stop_sh, new_unit_sh, new_members_sh,
+        new_undo_sh, new_keys_sh, new_account_sh, new_server_sh, call);
     bool ok = run_as_user(wizard, server, command, input, output);
 
     frame_free_string(input);

@@ -106,13 +106,32 @@ bool new_has_unit_fact(
     return found;
 }
 
-static bool inspect_unit(struct wizard *wizard, struct new_unit *unit, int index)
+/* Fails for a unit that is meant to exit, because Baton would take each exit for a failure. */
+static bool check_not_job(struct wizard *wizard, const struct new_server *server)
+{
+    const char *timer = new_get_property(server, "job", 0);
+    const char *advice = "Guard its timer instead: --unit ";
+
+    if (timer == NULL) {
+        return true;
+    }
+    if (timer[0] == '\0') {
+        advice =
+            "Give it a timer and guard that, or set RemainAfterExit=yes if it has a lasting effect";
+    }
+    return new_fail(
+        wizard, BATON_REFUSED, "%s is a one-shot job, which Baton would run again and again. %s%s",
+        new_get_property(server, "Id", 0), advice, timer);
+}
+
+static bool inspect_unit_on(struct wizard *wizard, struct new_unit *unit, int index)
 {
     struct new_server *server = &wizard->server[index];
     const char *relative;
 
     json_object_del(server->facts, "relative");
-    if (!new_inspect_unit(wizard, server, unit->name)) {
+    json_object_del(server->facts, "job");
+    if (!new_inspect_unit(wizard, server, unit->name) || !check_not_job(wizard, server)) {
         return false;
     }
     if (new_has_property(server, "hollow", "yes")) {
@@ -127,13 +146,60 @@ static bool inspect_unit(struct wizard *wizard, struct new_unit *unit, int index
     unit->on[index].runs = server->runs;
     unit->on[index].is_complete = server->runs && !new_has_property(server, "complete", "no");
     unit->on[index].enabled = server->enabled;
-    text_copy(unit->on[index].boot_units, sizeof unit->on[index].boot_units, server->boot_units);
     for (size_t i = 0; (relative = new_get_property(server, "relative", i)) != NULL; i++) {
         if (!check_unmanaged(wizard, server, relative)) {
             return false;
         }
     }
     return check_unmanaged(wizard, server, unit->name);
+}
+
+static bool inspect_unit(struct wizard *wizard, struct new_unit *unit)
+{
+    for (int i = 0; i < wizard->n_servers; i++) {
+        if (!inspect_unit_on(wizard, unit, i)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Replaces an umbrella, such as postgresql.service, by its instance that serves. The umbrella would
+ * include every instance that is created later. */
+static bool choose_instance(struct wizard *wizard, struct new_unit *unit)
+{
+    char names[sizeof wizard->unit] = "";
+    json_t *instances, *unused;
+    const char *name;
+    size_t count;
+
+    for (int i = 0; !wizard->on_windows && i < wizard->n_servers; i++) {
+        if (!new_inspect_server(
+                wizard, &wizard->server[i], "inspect the unit", "print_instances", unit->name,
+                "")) {
+            return false;
+        }
+    }
+    instances = new_list_unit_facts(wizard, unit->name, "serving-instance");
+    if (json_object_size(instances) == 0) {
+        json_object_update_new(instances, new_list_unit_facts(wizard, unit->name, "instance"));
+    }
+    json_object_foreach(instances, name, unused)
+    {
+        names_append(names, sizeof names, name);
+    }
+    count = json_object_size(instances);
+    json_decref(instances);
+    if (count > 1) {
+        return new_fail(
+            wizard, BATON_REFUSED, "%s only starts its instances. Name those to guard: %s",
+            unit->name, names);
+    }
+    if (count == 1) {
+        fprintf(wizard->out, "The instance of %s is %s.\n", unit->name, names);
+        text_copy(unit->name, sizeof unit->name, names);
+    }
+    return true;
 }
 
 /* Returns true if the service has this unit already, or one that includes it. */
@@ -165,10 +231,8 @@ static bool add_unit(struct wizard *wizard, const char *name)
             NEW_UNITS_MAX, wizard->file);
     }
     text_copy(unit.name, sizeof unit.name, name);
-    for (int i = 0; i < wizard->n_servers; i++) {
-        if (!inspect_unit(wizard, &unit, i)) {
-            return false;
-        }
+    if (!choose_instance(wizard, &unit) || !inspect_unit(wizard, &unit)) {
+        return false;
     }
     if (!has_unit(wizard, unit.name)) {
         wizard->units[wizard->n_units++] = unit;
@@ -240,11 +304,11 @@ static bool set_companions(struct wizard *wizard, const char *answer)
 }
 
 /* The units of a proxy are started on all servers, which is safe only if they run there already. */
-static bool may_propose(const struct wizard *wizard, const char *name)
+static bool may_propose(const struct wizard *wizard, const char *kind, const char *name)
 {
     for (int i = 0; i < wizard->n_servers; i++) {
         const struct new_server *server = &wizard->server[i];
-        bool runs = new_find_property(server, "companion", name, ' ') != NULL;
+        bool runs = new_find_property(server, kind, name, ' ') != NULL;
         bool would_be_started = wizard->shape == NEW_PROXY && !runs;
 
         if (would_be_started || new_find_unit_group(wizard, server, name) != NULL) {
@@ -254,9 +318,31 @@ static bool may_propose(const struct wizard *wizard, const char *name)
     return !has_unit(wizard, name);
 }
 
+/* Prints why the units of this kind of fact may belong to the service, and appends them to `list`.
+ * Skips the keys of `printed`, and adds to them. */
+static void print_related_units(
+    const struct wizard *wizard, const char *kind, json_t *printed, char *list, size_t size)
+{
+    char name[NEW_WORD_SIZE];
+    const char *fact;
+
+    for (int i = 0; i < wizard->n_servers; i++) {
+        const struct new_server *server = &wizard->server[i];
+
+        for (size_t j = 0; (fact = new_get_property(server, kind, j)) != NULL; j++) {
+            snprintf(name, sizeof name, "%.*s", (int)strcspn(fact, " "), fact);
+            if (json_object_get(printed, name) == NULL && may_propose(wizard, kind, name)) {
+                json_object_set_new(printed, name, json_true());
+                names_append(list, size, name);
+                fprintf(wizard->out, "On %s, %s.\n", server->name, fact);
+            }
+        }
+    }
+}
+
 bool new_prompt_companions(struct wizard *wizard)
 {
-    char list[sizeof wizard->unit] = "", name[NEW_WORD_SIZE];
+    char list[sizeof wizard->unit] = "", neighbours[sizeof wizard->unit] = "";
     struct question question = {
         "Which other units belong to the service (or none)?",
         "--with",
@@ -264,24 +350,22 @@ bool new_prompt_companions(struct wizard *wizard)
         list,
         list,
         set_companions};
-    json_t *proposed = json_object();
-    const char *fact;
+    json_t *printed = json_object();
 
-    for (int i = 0; i < wizard->n_servers; i++) {
-        const struct new_server *server = &wizard->server[i];
-
-        for (size_t j = 0; (fact = new_get_property(server, "companion", j)) != NULL; j++) {
-            snprintf(name, sizeof name, "%.*s", (int)strcspn(fact, " "), fact);
-            if (json_object_get(proposed, name) == NULL && may_propose(wizard, name)) {
-                json_object_set_new(proposed, name, json_true());
-                names_append(list, sizeof list, name);
-                fprintf(wizard->out, "On %s, %s.\n", server->name, fact);
-            }
-        }
+    print_related_units(wizard, "companion", printed, list, sizeof list);
+    print_related_units(wizard, "neighbour", printed, neighbours, sizeof neighbours);
+    json_decref(printed);
+    if (question.given != NULL) {
+        return new_get_answer(wizard, &question);
     }
-    json_decref(proposed);
-    if (list[0] == '\0' && question.given == NULL) {
+    if (list[0] == '\0' && neighbours[0] == '\0') {
         return true;
+    }
+    if (neighbours[0] != '\0') {
+        fprintf(wizard->out, "Baton moves %s only if you say so (--with).\n", neighbours);
+    }
+    if (list[0] == '\0') {
+        text_copy(list, sizeof list, NEW_NONE);
     }
     return new_get_answer(wizard, &question);
 }
@@ -345,6 +429,20 @@ static const char *propose_standby(const struct wizard *wizard)
     return "hot";
 }
 
+/* The mail policy starts and stops postfix.service, which every distribution has. */
+static bool use_policy_units(struct wizard *wizard)
+{
+    for (int i = 0; i < wizard->n_units; i++) {
+        struct new_unit *unit = &wizard->units[i];
+
+        if (strcmp(unit->name, "postfix@-.service") == 0) {
+            text_copy(unit->name, sizeof unit->name, "postfix.service");
+            return inspect_unit(wizard, unit) && inspect_service(wizard);
+        }
+    }
+    return true;
+}
+
 static bool set_mail_policy(struct wizard *wizard, const char *answer)
 {
     bool is_hot = strcmp(answer, "hot") == 0;
@@ -364,7 +462,7 @@ static bool set_mail_policy(struct wizard *wizard, const char *answer)
     if (is_hot) {
         wizard->shape = NEW_PROXY;
     }
-    return true;
+    return use_policy_units(wizard);
 }
 
 bool new_prompt_mail_policy(struct wizard *wizard)
@@ -418,7 +516,7 @@ static void sum_up_server(struct wizard *wizard, int index)
         server->n_running += state->runs && i < wizard->n_named;
         if (state->enabled != must_boot) {
             server->enabled = state->enabled;
-            text_append(&boot_units, "%s%s", boot_units.len > 0 ? " " : "", state->boot_units);
+            text_append(&boot_units, "%s%s", boot_units.len > 0 ? " " : "", wizard->units[i].name);
         }
     }
 }

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2086  # members.sh and boot.sh set lists of units
+# shellcheck disable=SC2154,SC2086  # members.sh sets lists of units
 # The functions that `baton new` runs on a server as root. This file is sent after the functions of node.sh and of
 # lua/scripts/systemd, and is followed by the call of one function.
 # A report consists of lines of "KIND TEXT".
@@ -67,22 +67,44 @@ list_listeners() {
         NF == 2 && ($1 in kind) { print kind[$1], $2, port[$1] }' | sort -k 3n | uniq
 }
 
-# True for a unit that only pulls in other units, as Debian's postgresql.service does.
-is_hollow() { systemctl show -p ExecStart -- "$1" | grep -q 'path=[/usr]*/bin/true '; }
+# Prints the instances of a hollow unit, such as postgresql@15-main.service.
+list_instances() (
+    is_hollow "$1" || exit 0
+    read_properties "$1" ConsistsOf
+    get_units ConsistsOf
+    for member in $value; do
+        case $member in "${1%.service}"@*.service) printf '%s\n' "$member" ;; esac
+    done | sort
+)
 
-# Prints the hollow unit whose only instance is the unit $1, or else that unit.
-find_whole_unit() {
-    whole=${1%@*}.service
-    case $1 in
-    *@*) instances=$(systemctl show --value -p Wants -- "$whole") ;;
-    *) instances='' ;;
-    esac
-    if [ "$instances" = "$1" ] && is_hollow "$whole"; then
-        printf '%s\n' "$whole"
-    else
-        printf '%s\n' "$1"
-    fi
+# Reports the instances of the unit $1, and those of them that other machines can reach.
+print_instances() {
+    for instance in $(list_instances "$1"); do
+        printf '%s\n' "instance $1 $instance"
+        if list_listeners | grep -qF -e "listens $instance " -e "udp $instance "; then
+            printf '%s\n' "serving-instance $1 $instance"
+        fi
+    done
 }
+
+# Prints the timers that start the service $1. systemd knows only those that it has loaded.
+list_timers() {
+    {
+        systemctl show --value -p TriggeredBy -- "$1" | tr ' ' '\n'
+        systemctl list-unit-files --no-legend -- "${1%.service}.timer" | cut -d ' ' -f 1
+        grep -lsxF "Unit=$1" /etc/systemd/system/*.timer /lib/systemd/system/*.timer | sed 's,.*/,,'
+    } | grep '[.]timer$' | sort -u
+}
+
+# True for a service that is meant to exit: a oneshot unit, or one that only a timer starts.
+is_job() (
+    read_properties "$1" Id,Type,RemainAfterExit,UnitFileState
+    has_property RemainAfterExit no || exit 1
+    if has_property Type oneshot; then
+        exit 0
+    fi
+    has_property UnitFileState static && get_property Id && [ -n "$(list_timers "$value")" ]
+)
 
 # Prints a unit's configuration without comments. That is the directory in /etc that is named like the unit or its
 # instance, and the files in /etc on its command line.
@@ -108,10 +130,9 @@ find_configured_ports() {
     printf '%s\n' "$ports" | grep .
 }
 
-# Prints the installed units that have a port in their configuration; first those that the administrator has changed.
+# list_configured_units PATH…: prints the units of those files or drop-ins that have a port in their configuration.
 list_configured_units() {
-    for path in /etc/systemd/system/*[!@].service.d /run/systemd/generator/*.wants/*@*.service \
-        /lib/systemd/system/*[!@].service; do
+    for path; do
         unit=${path##*/}
         if [ ! -d "/etc/${unit%%[-@.]*}" ] || is_infrastructure "$unit"; then
             continue
@@ -123,17 +144,34 @@ list_configured_units() {
     done
 }
 
-# Reports the units that may be the service, the most likely first.
+# print_candidates [likely]: reports the units on stdin, and a job by its timers. Only a likely one is preselected.
+print_candidates() {
+    uniq | while read -r unit; do
+        if is_infrastructure "$unit" || [ -n "$(list_instances "$unit")" ]; then
+            continue
+        fi
+        if is_job "$unit"; then
+            unit=$(list_timers "$unit")
+        fi
+        for name in $unit; do
+            printf '%s\n' "unit $name" ${1:+"likely $name"}
+        done
+    done
+}
+
+# Reports the units that may be the service, the most likely first. A port in a package's configuration does not show
+# that anybody uses the package.
 print_candidate_units() {
     listeners=$(list_listeners)
     {
         printf '%s\n' "$listeners" | awk '$1 == "listens" { print $2 }'
-        list_configured_units
+        list_configured_units /etc/systemd/system/*[!@].service.d
+    } | print_candidates likely
+    list_configured_units /run/systemd/generator/*.wants/*@*.service /lib/systemd/system/*[!@].service | print_candidates
+    {
         printf '%s\n' "$listeners" | awk '$1 == "udp" || $1 == "loopback" { print $2 }'
         find /etc/systemd/system -maxdepth 1 -type f -name '*[!@].service' -printf '%f\n'
-    } | uniq | while read -r unit; do
-        is_infrastructure "$unit" || find_whole_unit "$unit"
-    done | sed 's/^/unit /'
+    } | print_candidates likely
 }
 
 # Prints the local ports and Unix sockets that a unit's configuration names.
@@ -158,22 +196,25 @@ list_package_units() {
 }
 
 # Prints "companion UNIT REASON" for the listening units that work with the unit $1. Follows print_ports.
+# A port in the configuration may be that of a monitored target or a shared database, so its unit is only a "neighbour".
 print_companions() {
     endpoints=$(list_used_endpoints "$1" | tr '\n' ' ')
     siblings=$(list_package_units "$1" | tr '\n' ' ')
     printf '%s\n' "$listeners" | while read -r kind unit port; do
+        relation=companion
         if [ -z "$unit" ] || is_in "$unit" "$seen" || is_infrastructure "$unit"; then
             continue
-        elif is_in "$port" "$endpoints"; then
-            reason="listens on $port, which the configuration of $1 names"
         elif $receives_mail && [ "$kind" = listens ] && is_in "$port" "$MAIL_PORTS"; then
             reason="serves mail too, on port $port"
         elif is_in "$unit" "$siblings"; then
             reason="runs too, and is in the package of $1"
+        elif is_in "$port" "$endpoints"; then
+            reason="listens on $port, which the configuration of $1 names"
+            [ "$kind" = unix ] || relation=neighbour
         else
             continue
         fi
-        printf '%s\n' "companion $(find_whole_unit "$unit") $reason"
+        printf '%s\n' "$relation $unit $reason"
     done
 }
 
@@ -266,8 +307,10 @@ print_hollow_state() {
 # Reports a unit's state. Its relatives are its members, and the units that it is part of.
 print_unit_state() {
     systemctl show -p Id,LoadState,UnitFileState -- "$1" | sed 's/=/ /'
-    find_enabled_units "$1"
-    printf '%s\n' "boots$enabled"
+    read_service "$1"
+    if is_job "$1"; then
+        printf '%s\n' "job $(list_timers "$main_unit" | paste -sd ,)"
+    fi
     parents=$(systemctl show --value -p PartOf -- "$1")
     printf 'relative %s\n' $seen $parents
     if [ "$state" = running ]; then
