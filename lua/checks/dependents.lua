@@ -15,7 +15,8 @@ local NAMES_MAX_BYTES = 190
 
 -- Where a line goes. systemd refuses to start a socket whose service runs.
 local PLACES = {
-    { name = "socket", text = "to <resources>, before the service, which then restarts once:", line = '<unit name="%s"/>' },
+    { name = "socket", text = "to <resources>, before the service, which then restarts once:",
+        line = '<unit name="%s"/>' },
     { name = "resource", text = "to the end of <resources>:", line = '<unit name="%s"/>' },
     { name = "requirement", text = "to the <group>:", line = '<require unit="%s"/>' },
 }
