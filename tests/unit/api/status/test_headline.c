@@ -1,5 +1,6 @@
 /* Tests the status headline and JSON with real controllers and policies in simulated scenarios. */
 #include "api/client.h"
+#include "api/status/headline.h"
 #include "check/simulation.h"
 #include "sim/world/sim.h"
 #include "unit.h"
@@ -152,6 +153,52 @@ TEST_EACH(status_reports_only_what_the_evidence_proves, COUNT(cases))
                 cases[_i].expected[i], second, status);
         }
     }
+    end_scenario();
+    simulation_free(simulation);
+}
+
+#define CHECK(name, node, outcome)                                                                 \
+    "{'name':'" name "','node':'" node "','outcome':'" outcome "','since':'then'}"
+#define PASSED CHECK("reached", "server02", "ok") ","
+
+/* The simulator runs no periodic checks, so these are put into the status of a healthy group. */
+static const struct {
+    const char *checks;
+    bool is_ready;
+    enum headline_level level;
+} readiness[] = {
+    {PASSED CHECK("share", "server02", "ok"), true, HEADLINE_OK},
+    {PASSED CHECK("share", "server02", "fail"), false, HEADLINE_WARNING},
+    {PASSED CHECK("share", "server02", "unknown"), true, HEADLINE_OK},
+    {CHECK("reached", "server02", "unknown"), false, HEADLINE_OK},
+    {PASSED "{'name':'share','node':'server02','outcome':'unknown'}", false, HEADLINE_OK},
+    {PASSED CHECK("share", "server01", "fail"), true, HEADLINE_WARNING},
+    {PASSED CHECK("clock", "server02", "fail"), true, HEADLINE_WARNING},
+    {PASSED CHECK("dependents", "", "fail"), true, HEADLINE_WARNING},
+    {PASSED CHECK("drill", "", "fail"), true, HEADLINE_OK},
+};
+
+TEST_EACH(a_standby_is_ready_only_if_its_checks_allow_it, COUNT(readiness))
+{
+    struct headline headline;
+    char text[512], *quote;
+    json_t *group;
+
+    open_configuration("generic-address");
+    start_scenario("return scenario 'x' { ends(60) }");
+    run_until(30);
+    group = json_loads(strchr(read_status(), '\n'), 0, NULL);
+    snprintf(text, sizeof text, "{'checks':[%s]}", readiness[_i].checks);
+    while ((quote = strchr(text, '\'')) != NULL) {
+        *quote = '"';
+    }
+    ck_assert_int_eq(json_object_set_new(group, "readiness", json_loads(text, 0, NULL)), 0);
+    headline_complete_status(group);
+    headline_compute(group, &headline);
+    ck_assert_int_eq(json_array_size(json_object_get(group, "ready")), readiness[_i].is_ready);
+    ck_assert_int_eq(headline.level, readiness[_i].level);
+    ck_assert(readiness[_i].is_ready || strcmp(headline.text, "server02 is ready.") != 0);
+    json_decref(group);
     end_scenario();
     simulation_free(simulation);
 }

@@ -4,17 +4,20 @@
 #include "fixtures/journal_fixture.h"
 #include "live/journal/directory.h"
 #include "live/journal/journal.h"
+#include "live/journal/store.h"
 #include "unit.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <sqlite3.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -951,4 +954,48 @@ TEST(unusable_directory_is_reported)
         ck_assert_int_ne(journal_open(&setup, &bench.journal, &error), BATON_OK);
         ck_assert_msg(strstr(error.text, bad[i].message) != NULL, "%s", error.text);
     }
+}
+
+/* ---- Durability ---- */
+
+static atomic_int log_syncs;
+
+/* These two replace the C library's functions, for SQLite too. */
+int fsync(int fd)
+{
+    char link[64], path[PATH_MAX] = "";
+
+    snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    if (readlink(link, path, sizeof path - 1) > 0 && strstr(path, "-wal") != NULL) {
+        log_syncs++;
+    }
+    return (int)syscall(SYS_fsync, fd);
+}
+
+int fdatasync(int fd)
+{
+    return fsync(fd);
+}
+
+FIXTURE(.set_up = setup, .tear_down = teardown)
+
+/* Probe results switch the fsync off. This test uses the store without its worker, whose checkpoint
+ * would sync too, but only after the acknowledgement. */
+TEST(a_record_is_synced_before_its_write_returns)
+{
+    struct store_observation probe = {.outcome = "ok", .group = "mail", .node = "a", .probe = "p"};
+    struct store_record record = {.kind = "grant", .group = "mail"};
+    struct baton_error error = {0};
+    struct store *store;
+
+    ck_assert_int_eq(store_open(bench.file, &store, &error), BATON_OK);
+    for (record.seq = 1; record.seq <= 3; record.seq++) {
+        probe.id = record.id + 1;
+        record.id = probe.id + 1;
+        ck_assert_int_eq(store_write_probes(store, &probe, 1, &error), BATON_OK);
+        log_syncs = 0;
+        ck_assert_int_eq(store_write_records(store, &record, 1, &error), BATON_OK);
+        ck_assert_int_gt(log_syncs, 0);
+    }
+    store_close(store);
 }
