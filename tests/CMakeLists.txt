@@ -102,13 +102,13 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS suites known-fail
 execute_process(COMMAND ${runner}/list OUTPUT_VARIABLE rows OUTPUT_STRIP_TRAILING_WHITESPACE)
 string(REPLACE "\n" ";" rows "${rows}")
 
-# The suite "sanitizers" has its own build in build/sanitize, and keeps its results with those of the main build.
+# The suites "sanitizers" and "coverage" are built in build/sanitize, and keep their results with those of the main build.
 string(REGEX REPLACE "/sanitize$" "" results ${PROJECT_BINARY_DIR})
 string(APPEND results /results)
 if(BATON_SANITIZE)
-  list(FILTER rows INCLUDE REGEX "^sanitizers ")
+  list(FILTER rows INCLUDE REGEX "^(sanitizers|coverage) ")
 else()
-  list(FILTER rows EXCLUDE REGEX "^sanitizers ")
+  list(FILTER rows EXCLUDE REGEX "^(sanitizers|coverage) ")
 endif()
 foreach(row ${rows})
   separate_arguments(row)

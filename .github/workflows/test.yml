@@ -3,51 +3,24 @@ name: Test and package
 on:
   push:
   pull_request:
+  schedule:
+    - cron: "17 1 * * *"
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 jobs:
-  # One job for each suite of tests/suites. The lab needs namespaces and mounts, hence --privileged.
+  # A push runs the quick suite, and the schedule all others. The lab needs namespaces and mounts, hence --privileged.
   test:
     name: ${{ matrix.suite }} on Debian ${{ matrix.debian }}
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 360
     strategy:
       fail-fast: false
       matrix:
         debian: ["12"]
-        suite:
-          - quick
-          - lint
-          - simulator
-          - explorer
-          - models
-          - failover
-          - everyday
-          - stock
-          - month
-          - scale
-          - disturbances
-          - intruders
-          - storage
-          - drbd
-          - shared-disk
-          - services
-          - fencing
-          - self-fencing
-          - fence-setup
-          - pool
-          - pool-self-fencing
-          - daemon
-          - windows
-          - winrm
-          - migration
-          - windows-setup
-          - sanitizers
-          - packages
-          - debian-13
-          - arm64
+        suite: ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request') && '["quick"]' || '["release", "night", "coverage"]') }}
         include:
           - { debian: "13", suite: quick }
     container:
@@ -58,6 +31,8 @@ jobs:
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # The upgrade test builds earlier releases.
       - run: chown -R root:root . && ln -s /opt/powershell/pwsh /usr/local/bin/pwsh
       - run: tools/test ${{ matrix.suite }}
       - if: failure()
@@ -67,6 +42,7 @@ jobs:
           path: build/results
 
   packages:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
     timeout-minutes: 45
     strategy:

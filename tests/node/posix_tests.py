@@ -370,4 +370,4 @@ subprocess.run(['sh', '-ec', '''mount -t tmpfs -o mode=755 none /run; mount -t t
     mkdir /run/dash /run/bash /run/busybox; ln -s /bin/dash /run/dash/sh; ln -s /bin/bash /run/bash/sh
     busybox --install -s /run/busybox
     ip link set lo up; ip link add baton-a up type veth peer name baton-b'''], check=True)
-run_tests(dict(globals()), ['dash', 'bash', 'busybox'])
+run_tests(dict(globals()), ['dash', 'bash', 'busybox'] if 'BATON_TEST_ALL' in os.environ else ['dash'])

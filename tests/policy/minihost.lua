@@ -58,7 +58,8 @@ function minihost.to_base64(bytes)
     return text
 end
 
--- Creates a host. `options` may have param, group (fields), answer(request) → fields of a result, and logs (a list).
+-- Creates a host. `options` may have param, group (fields), answer(request) → fields of a result, logs (a list)
+-- and script_file.
 function minihost.new(options)
     local host = { requests = {}, time = 1000, wall = 0 }
     local answer = options.answer or function() return {} end
@@ -141,7 +142,7 @@ function minihost.new(options)
         end,
         secret = function(name) return name end,
         random = math.random,
-        script_file = function(name)
+        script_file = options.script_file or function(name)
             return ("\n" .. slurp(root .. "/lua/scripts/" .. name)):match "\n([^#].*)\n$"
         end,
         to_base64 = minihost.to_base64,

@@ -19,7 +19,7 @@
 
 #define COUNT(array) ((int)(sizeof(array) / sizeof((array)[0])))
 
-/* Divides the number of rounds of a long test. The suite "models" runs such tests in full. */
+/* Divides the number of rounds of a long test. The suite "night" runs such tests in full. */
 #define ONE_IN (getenv("BATON_TEST_ALL") != NULL && !SANITIZED ? 1 : 8)
 
 /* Options for a group of tests. Every member is optional. */
@@ -44,7 +44,7 @@ struct unit_fixture {
     TEST_AGAIN(name, count)                                                                        \
     static void name(int _i __attribute__((unused)))
 
-/* Defines a test that the suite "quick" leaves out. List its program in the suite "models". */
+/* Defines a test that the suite "quick" leaves out. List its program in the suite "night". */
 #define LONG_TEST(name) TEST_EACH(name, getenv("BATON_TEST_ALL") != NULL ? 1 : 0)
 
 /* Registers an earlier test again, with the current fixture. */

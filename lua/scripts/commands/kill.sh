@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # follows unit.sh, and stop.sh follows with the kill command
+# Follows unit.sh, and stop.sh follows with the kill command.
 # Kills the processes of the start command, and a stop command that hangs.
 for one in "$stop_unit" "$unit"; do
     if unit_has_processes "$one"; then

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # follows unit.sh, tag.sh and systemd/journal.sh
+# Follows unit.sh, tag.sh and systemd/journal.sh.
 # Runs the start command, unless the status command $3 reports that the service is already running.
 if sh -c "$3" >/dev/null 2>&1 </dev/null; then
     exit 0

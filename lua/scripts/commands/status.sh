@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # follows unit.sh
+# Follows unit.sh.
 # Runs the status command, which exits with 0 if the resource runs and with 3 if not, and prints the state. The command
 # may hang together with the service, so it is killed after $status_timeout, which the status request sets.
 was_started() { [ -e "$outside" ] || [ -h "/run/systemd/units/invocation:$unit" ]; }

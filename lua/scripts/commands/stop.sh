@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # follows unit.sh, tag.sh and systemd/journal.sh
+# Follows unit.sh, tag.sh and systemd/journal.sh.
 # Runs the stop command, and terminates the start command's remaining processes. Many stop commands fail if nothing
 # runs; that is ignored if the resource ran only in its unit, the unit is empty, and the status command $3 exits with 3.
 is_stopped() {

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # follows unit.sh, and another script follows
+# Follows unit.sh, and another script follows.
 # Without a transient unit, the processes of a resource are found by a tag: their hard limit on file locks. Linux
 # ignores that limit, every child inherits it, every user can read it, and only root can raise it. The soft limit is
 # node.sh's tag of a request, and is always lower.

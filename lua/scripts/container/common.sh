@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2086  # the script that follows sets $runtime to docker or podman; IDs are lists
+# shellcheck disable=SC2086  # the script that follows sets $runtime to docker or podman; IDs are lists
 # Functions that find containers, and check their restart policies.
 
 # True if the process $1 belongs to a user who controls the runtime: root, this login, or the group of Docker's socket.

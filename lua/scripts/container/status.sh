@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2086,SC2154  # follows linux/packages.sh and common.sh, and control.sh follows; $ids is a list
+# shellcheck disable=SC2086  # follows linux/packages.sh and common.sh, and control.sh follows; $ids is a list
 # print_status prints the report of the containers of $target. A runtime does not record who has stopped a container, so
 # an exit with 0 or by SIGTERM (143) counts as a stop job.
 

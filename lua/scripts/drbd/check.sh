@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # follows common.sh
+# Follows common.sh.
 # Exits with 3 if DRBD's settings are unsafe, and with 4 if DRBD is not up now or after a boot. Prints why.
 if ! command -v drbdadm >/dev/null; then
     echo 'drbd-utils is not installed'

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # follows common.sh
+# Follows common.sh.
 # Prints or changes the state of this node's copy. $3 is the action, and $4 the PID of the handler that Baton has seen.
 # A newer handler belongs to a later disconnection, and is ignored.
 read_state

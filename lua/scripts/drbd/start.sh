@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # follows common.sh, and status.sh follows
+# Follows common.sh, and status.sh follows.
 # Promotes this node, never by force. DRBD may need some seconds to notice that the old primary is dead.
 install_handler || exit 1
 while read_state && [ "$role:$peer_role" = Secondary:Primary ]; do

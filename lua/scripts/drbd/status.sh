@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # follows common.sh
+# Follows common.sh.
 # Prints the status line of the DRBD resource, which is "running" if this node is primary.
 read_state
 if [ "$role" = Primary ]; then

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # follows common.sh, and status.sh follows
+# Follows common.sh, and status.sh follows.
 # Cancels a pending promotion, and demotes this node. Retries, since udev may keep the device open after an unmount.
 read_state
 if [ "$role" != Primary ] && [ "$waiter" != 0 ]; then

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2034,SC2317,SC2086,SC2016  # follows systemd/members.sh and permit/common.sh; lists
+# shellcheck disable=SC2034,SC2317,SC2086,SC2016  # follows systemd/members.sh and permit/common.sh; lists
 # Kills a second instance, and then runs the resource's stop or kill command $4, $5 … so that it can't write to the data
 # of the first. $1 has the directories of that data, in systemd's syntax. $2 is the resource's unit, and $3 a script
 # that kills the service on the resource's port; both may be empty.

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2086,SC2046  # follows listeners.sh; lists are split
+# shellcheck disable=SC2086,SC2046  # follows listeners.sh; lists are split
 # Tells whether the present and former listeners on a port are the service. $3 is the resource's unit, if it has one,
 # and $4 has the directories of the group's data, one on a line. The action $5 is "identify", which prints the port's
 # status line with the verdict as a flag, or "stop" or "kill", which end the listeners with the verdict "own".

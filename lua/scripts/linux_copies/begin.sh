@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2034  # variables are shared with the other parts
+# shellcheck disable=SC2034  # variables are shared with the other parts
 # Lists the source and the target in the temporary directory $temp, and checks that this user may make the copy.
 # Follows find_owner.sh and state.sh, and is followed by copy.sh, which describes the arguments.
 from=$1 to=$2 kept=$3 since=$4 how=$5 user=$(id -u)

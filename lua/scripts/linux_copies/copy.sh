@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # begin.sh reads the arguments
+# begin.sh reads the arguments.
 # Copies a folder to or from the share. Follows begin.sh. Arguments:
 #   $1  from: the source
 #   $2  to: the target

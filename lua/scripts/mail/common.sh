@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # Reads the effective configuration of Postfix and Dovecot, which need not run.
-# shellcheck disable=SC2154  # mail_checks.lua sets $postfix_config and $dovecot_config
+# mail_checks.lua sets $postfix_config and $dovecot_config.
 PATH=$PATH:/usr/sbin:/usr/local/sbin
 set -f
 

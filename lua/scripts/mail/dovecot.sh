@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # follows common.sh
+# Follows common.sh.
 # For inventory/report.sh: Dovecot's version, settings and user files.
 list_entries() {
     read_dovecot

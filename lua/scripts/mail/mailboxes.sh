@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2088  # follows common.sh; ~ is Dovecot's
+# shellcheck disable=SC2088  # follows common.sh; ~ is Dovecot's
 # Prints "shared" or "local", the setting and the directory, with tabs between, for the places where Postfix and Dovecot
 # keep mail. $1 is the share.
 share=$(realpath -m -- "$1")

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # follows common.sh
+# Follows common.sh.
 # For inventory/report.sh: the system's accounts that get mail or own it. Passwords are left out, because the same
 # password has another hash on each server.
 list_entries() {

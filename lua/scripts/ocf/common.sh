@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2034,SC2154  # follows commands/unit.sh, and another script follows
+# shellcheck disable=SC2034  # follows commands/unit.sh, and another script follows
 # Runs the actions of the OCF agent $3, one at a time. $2 is its environment, as shell code in base64: many agents look
 # for their daemon with `pkill -f`, and would hit any process that has their parameters among its arguments. $4 is the
 # awk program meta_data.awk. $5 is the interval of the monitor action, or 0. $6 is a hash of $2.

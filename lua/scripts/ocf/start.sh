@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2034,SC2154  # follows common.sh, commands/tag.sh and systemd/journal.sh
+# shellcheck disable=SC2034  # follows common.sh, commands/tag.sh and systemd/journal.sh
 # Runs the agent's start action in a transient unit. By the OCF API it exits with 0 only once the resource runs.
 start_in_unit() {
     line="($line); echo \$? >$state/start-code"

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2034,SC2154  # follows common.sh; resource/status.sh sets $may_reuse and $wait_until
+# shellcheck disable=SC2034  # follows common.sh; resource/status.sh sets $may_reuse and $wait_until
 # Prints the status line. The monitor action may take longer than a status check may, so it runs in the background with
 # its own timeout, and meanwhile the previous result is printed with its age. It runs at low priority: on a slow node,
 # the monitor actions of many resources would make the status check time out.

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # follows common.sh and commands/tag.sh
+# Follows common.sh and commands/tag.sh.
 # Runs the agent's stop action, terminates any remaining processes, and runs the monitor action. If the resource was
 # never started or seen on this node, the stop is allowed to fail for lack of its files or programs.
 if unit_has_processes "$stop_unit"; then

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # follows common.sh
+# Follows common.sh.
 # For preflight. Exits with 3 if the parameters don't match the agent's meta-data. Exits with 4, and prints the reason
 # and the output, if validate-all fails. OCF_CHECK_LEVEL=10 includes the host's checks (OCF 1.1, "Check Levels").
 if ! command -v flock >/dev/null; then

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # follows common.sh
+# Follows common.sh.
 # Grants, revokes or keeps ($2) the permit of the group $1. Exits with 3 during a shutdown, or if the stamp is no longer
 # $3, which means that a start or a stop has overtaken this request. An empty $3 matches any stamp.
 controls_systemd || exit 0

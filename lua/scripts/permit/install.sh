@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2153,SC2154,SC2086  # follows shutdown/prepare.sh, members.sh and release.sh; it splits lists
+# shellcheck disable=SC2086  # follows shutdown/prepare.sh, members.sh and release.sh; it splits lists
 # Installs the node command, and the drop-ins for the group's $units. The units in $required are never disabled.
 # Prints "permanent" if a boot can start nothing of those units.
 

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2086  # follows systemd/members.sh; several variables are lists
+# shellcheck disable=SC2086  # follows systemd/members.sh; several variables are lists
 # Finds the units that need a drop-in. systemd knows a member only while it is loaded, so unit files are searched too.
 UNIT_PATH='/etc/systemd/system /run/systemd/system /run/systemd/generator /usr/local/lib/systemd/system /lib/systemd/system'
 

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # follows common.sh; $group is set
+# Follows common.sh; $group is set.
 # Functions that end the guarding of units.
 DISABLED=/run/baton-units/disabled # has a file for each unit that disable_unit has changed
 

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2086  # follows common.sh and release.sh; $group and $unit are set; $units is a list
+# shellcheck disable=SC2086  # follows common.sh and release.sh; $group and $unit are set; $units is a list
 # remove_group IS_OWNER: takes Baton's files for the group off this node, and stops none of its resources. The units are
 # enabled or disabled before their drop-ins go, so an interrupted removal is safe and can be repeated.
 remove_group() {

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2086,SC2046,SC2013  # follows systemd/members.sh; $1 and $seen are lists
+# shellcheck disable=SC2086,SC2046,SC2013  # follows systemd/members.sh; $1 and $seen are lists
 # Prints "KIND NAME ID" for the local users and groups, and "uses KIND NAME" for those that write the data of the units
 # $1. These are the accounts in the unit files, and those of the processes that own files in the directories $2, $3 …
 units=$1 owners=''

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2034,SC2086  # follows systemd/members.sh and permit/common.sh; several variables are lists
+# shellcheck disable=SC2034,SC2086  # follows systemd/members.sh and permit/common.sh; several variables are lists
 # Finds the units that a stop or the permit of the units $2, $3 … ends or bars, and that their start does not bring
 # back. $1 is the group. Prints "DEPENDENT UNIT" for each, in the order in which they can be started.
 

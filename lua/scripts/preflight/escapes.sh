@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2034,SC2317  # follows members.sh
+# shellcheck disable=SC2034,SC2317  # follows members.sh
 # Finds processes that may keep running while the unit $1 counts as stopped. $2 is not empty if the resource has a port,
 # which would reveal them. $3 lists the units of the group, and $4 those of its requirements. Prints the first finding
 # and the advice, one line each, or nothing.

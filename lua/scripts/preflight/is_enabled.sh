@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2086  # follows the scripts that autostart.lua names; $seen is a list
+# shellcheck disable=SC2086  # follows the scripts that autostart.lua names; $seen is a list
 # Exits with 3 if the unit or init script $1 starts at boot, and prints the finding and the advice, one line each. That
 # includes a container that the unit starts, or that publishes the port $2. A unit with a permanent drop-in may be
 # enabled. $3 is "has" to look for that drop-in, "gets" if it is enough that Baton can install it, or "none". $4 has the

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2086,SC2016,SC2317  # follows linux/share_users.sh; $as is a list
+# shellcheck disable=SC2086,SC2016,SC2317  # follows linux/share_users.sh; $as is a list
 # For remote.shell_with_timeout. Checks that a new file can be written in $1, by the login or else by the service's
 # user. Exits with 28 if the share is full. With "yes" in $2, exits with 2 if $1 is not mounted.
 if [ "$2" != no ] && ! mountpoint -q -- "$1" >/dev/null 2>&1; then

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2317  # follows permit/common.sh; rescue.lua sets the variables, and calls the functions
+# shellcheck disable=SC2317  # follows permit/common.sh; rescue.lua sets the variables, and calls the functions
 # The functions of `baton-node rescue`.
 
 fail() {

@@ -32,7 +32,7 @@ print_numbered() {
     done
 }
 
-# shellcheck disable=SC2034,SC2154  # for the checks; status_request.lua sets $status_timeout
+# shellcheck disable=SC2034  # for the checks; status_request.lua sets $status_timeout
 {
     may_reuse=$1
     IFS=. read -r now _ </proc/uptime

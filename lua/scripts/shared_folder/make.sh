@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # find_owner sets its results
+# find_owner sets its results.
 # Creates the directory $1 with the owner and mode of $2, as far as the share stores them. Root does that only in a
 # directory that it alone controls; elsewhere the owner of $2 does. Follows find_owner.sh.
 cd /

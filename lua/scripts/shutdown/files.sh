@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2034  # follows permit/common.sh; shutdown.lua sets $group and $unit
+# shellcheck disable=SC2034  # follows permit/common.sh; shutdown.lua sets $group and $unit
 # Enters the directory of the group's shutdown unit, and defines the functions that write Baton's files. They exit if
 # /run can't be written. If /etc is read-only, /run takes its place until the next boot.
 controls_systemd || exit 0

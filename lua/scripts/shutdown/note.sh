@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2016  # follows linux/share_users.sh and linux/sign.sh
+# shellcheck disable=SC2016  # follows linux/share_users.sh and linux/sign.sh
 # Writes or reads ($1) the note $2 on the share, with the signing key on stdin. The note has the ID of the boot that a
 # node has ended with all resources stopped, for a controller that was down at that time. Reading prints that ID, but
 # only if its signature is right.

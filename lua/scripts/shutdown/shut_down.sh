@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # follows permit/common.sh; shutdown.lua sets $group
+# Follows permit/common.sh; shutdown.lua sets $group.
 # The shutdown unit runs this script. If the stop list succeeds, the script creates the file "stopped", and keeps sshd
 # and the network up until the controller has created the file "fetched", for about 10 s. It also disarms the
 # self-fencing watcher, and leaves the same proof on the share. A batond on this machine runs until it has moved the

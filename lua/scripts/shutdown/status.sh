@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC3013  # follows permit/common.sh; dash, bash and BusyBox have -nt
+# shellcheck disable=SC3013  # follows permit/common.sh; dash, bash and BusyBox have -nt
 # Prints the boot ID, whether the shutdown unit $1 has run the stop list, and the state of the files of the group $2.
 # status_request.lua describes the fields.
 is_complete() {

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # follows stop_list/run.sh; stop_list.lua defines $timeout_N
+# Follows stop_list/run.sh; stop_list.lua defines $timeout_N.
 # Runs the stop list at a shutdown. It halts at a resource that is not proven stopped, so that a disk is never unmounted
 # under a running process. Exits with 0 only if all resources are stopped and the share is synced.
 
@@ -28,6 +28,7 @@ is_idle() {
     esac
 }
 
+name='' timeout=0
 for number in $resources; do
     if is_idle "$number"; then
         continue

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # stop_list.lua defines $resources, $disks, $others, $proofs, $ports and their functions
+# stop_list.lua defines $resources, $disks, $others, $proofs, $ports and their functions.
 # Runs the stage $1 of the stop list for the watcher. Exits with 0 only if the result is proven. The
 # caller enforces the deadlines, so the loops here have no timeout.
 
@@ -34,8 +34,9 @@ try_stop() {
 
 # repeat_stop VERB NUMBER: repeats the resource's stop or kill command until the resource is stopped.
 repeat_stop() {
+    name='' reported=''
+    eval "name=\$name_$2"
     until try_stop "$1" "$2"; do
-        eval "name=\$name_$2"
         [ "$reported" = "$name: $last" ] || printf '%s\n' "$name: $last" >&2
         reported="$name: $last"
         sleep 0.05

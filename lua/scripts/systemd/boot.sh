@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2034  # follows members.sh, and another script follows
+# shellcheck disable=SC2034  # follows members.sh, and another script follows
 # find_enabled_units UNIT: sets $enabled to the units of that service that start at boot: the unit itself, and enabled
 # members or triggers, such as a socket, that a unit outside the service wants.
 find_enabled_units() {

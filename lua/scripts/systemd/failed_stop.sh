@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # for unit.sh
+# For unit.sh.
 # has_failed_to_stop is true if the unit that was read last has RemainAfterExit=yes and its stop command has failed, so
 # that its effect may remain. Other units are proven stopped by their empty cgroup, since their ExecStop also fails
 # after every crash. So is an init script that had lost its daemon.

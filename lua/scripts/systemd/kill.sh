@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2034,SC2317  # follows members.sh, stop_job.sh and permit/common.sh
+# shellcheck disable=SC2034,SC2317  # follows members.sh, stop_job.sh and permit/common.sh
 # Kills all processes of the unit $1 and of its members. The stop job comes first, so that Restart= does not apply.
 kill_unit() {
     if [ "$unit_state" = stopped ]; then

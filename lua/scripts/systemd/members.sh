@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2034  # follows unit.sh, and another script follows
+# shellcheck disable=SC2034  # follows unit.sh, and another script follows
 # read_service UNIT [FUNCTION] finds the state of a unit together with its members: the units that stop with it, trigger
 # it or are triggered by it. It calls FUNCTION after each read_unit, and sets:
 #

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2034  # follows members.sh, and another script follows
+# shellcheck disable=SC2034  # follows members.sh, and another script follows
 # read_report UNIT [FUNCTION] is read_service that also collects the fields of the report; print_report prints the status
 # line. status_request.lua describes the fields. Other scripts may use:
 #

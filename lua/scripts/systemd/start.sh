@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2086,SC2317  # follows report.sh, permit/common.sh and journal.sh; some variables are lists
+# shellcheck disable=SC2086,SC2317  # follows report.sh, permit/common.sh and journal.sh; some variables are lists
 # Starts the unit $1 and prints its report. If this script is killed, the job continues in systemd.
 
 has_hit_start_limit() {

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2034  # follows report.sh, permit/common.sh and linux/packages.sh
+# shellcheck disable=SC2034  # follows report.sh, permit/common.sh and linux/packages.sh
 # Prints the report of the unit $1. If the service has ended on a node where it may run, the report also tells how.
 UNIT_FAILED=d9b373ed55a64feb8242e02dbe79a49c # the ID of systemd's message "Failed with result"
 

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2086,SC2034,SC2317  # follows report.sh, stop_job.sh and permit/common.sh; lists
+# shellcheck disable=SC2086,SC2034,SC2317  # follows report.sh, stop_job.sh and permit/common.sh; lists
 # Stops the unit $1 with its members and triggers, and prints its report. A stop job replaces a queued start job.
 
 # Prints a process that keeps the mount unit $1 busy.

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2034  # follows linux/cgroup.sh and properties.sh, and another script follows
+# shellcheck disable=SC2034  # follows linux/cgroup.sh and properties.sh, and another script follows
 # read_unit UNIT finds the state of one unit, without its members. It sets:
 #
 #   $unit_state    stopped, starting, running, stopping, or failed if the unit needs a stop although it does not run

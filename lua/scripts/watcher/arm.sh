@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # follows common.sh
+# Follows common.sh.
 # Starts the self-fencing watcher, or gives the running one a newer grant. $2 to $5 are as in watch.sh, $6 is the prefix
 # of the unit names, $7 the share, $8 the text of watch.sh, $9 that of timer.pl, and $10 that of
 # linux/share_users.sh. A trial grant has 16 digits, and gets its directory but no watcher.

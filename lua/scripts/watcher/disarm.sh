@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2016  # follows common.sh and linux/share_users.sh
+# shellcheck disable=SC2016  # follows common.sh and linux/share_users.sh
 # Disarms the watcher, unless it has a newer grant than $3 or is stopping the resources. A trial grant is checked and
 # removed from the directory $2.
 if [ ${#3} = 16 ]; then

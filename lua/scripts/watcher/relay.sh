@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # follows linux/share_users.sh and linux/sign.sh
+# Follows linux/share_users.sh and linux/sign.sh.
 # Runs the script $1, which is revoke.sh, in another node's directory $3 on the share. $2, $4 and $5 are its verb, its
 # number and the grants. For "regrant", the signing key is on stdin.
 signature=''

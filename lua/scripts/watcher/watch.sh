@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2016,SC2034  # follows common.sh, linux/share_users.sh and linux/sign.sh
+# shellcheck disable=SC2016,SC2034  # follows common.sh, linux/share_users.sh and linux/sign.sh
 # Renews the lease, and prints the deadline for timer.pl. The arguments are the group, the node's directory on the share, the
 # first grant, the lease and the watchdog interval in seconds, and the stop script of shutdown.lua. $AS is the command
 # prefix for the share. The controller waits for the lease and the watchdog interval, so the deadline is $grace after the

@@ -1,7 +1,12 @@
 #!/bin/bash
-# Upgrades the Debian packages of version 2.0 under a running service, which must not be interrupted.
+# upgrade.sh BUILD VERSION: upgrades the Debian packages of that version under a running service, which must not be interrupted.
 # shellcheck disable=SC2016  # scripts for the servers' shells
-RELEASE=fba1746ef89ce59a7b8bec205dbb3e292e8a8818
+VERSION=${2:-}
+case $VERSION in
+2.0) RELEASE=fba1746ef89ce59a7b8bec205dbb3e292e8a8818 OLD_BAR=/run/baton-standby/records.service ;;
+3.0) RELEASE=84ab36480ad849ed33e7f6bbb8d6bddb26e52edd OLD_BAR=/etc/systemd/system/records.service.d/50-baton-permit.conf ;;
+*) echo "usage: upgrade.sh BUILD 2.0|3.0" >&2 && exit 2 ;;
+esac
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" namespaces git
 # shellcheck source=tests/lab/lab
@@ -13,8 +18,8 @@ build_release() ( # DIRECTORY
         git -C "$LAB_ROOT" archive $RELEASE | tar -C "$tree" -xf - && "$tree/tools/package" --out "$1" && touch "$1/done"
 )
 if [ -z "${LAB_DIR:-}" ]; then
-    git -C "$LAB_ROOT" cat-file -e $RELEASE 2>/dev/null || { echo "skipped: version 2.0 is not in git's history" && exit 77; }
-    "$LAB_HERE/debian" "$1" && build_release "$(realpath "$1")/lab/packages-2.0" || exit 1
+    git -C "$LAB_ROOT" cat-file -e $RELEASE 2>/dev/null || { echo "skipped: version $VERSION is not in git's history" && exit 77; }
+    "$LAB_HERE/debian" "$1" && build_release "$(realpath "$1")/lab/packages-$VERSION" || exit 1
 fi
 lab_enter systemd "$@"
 LAB_SERVERS=(server01 server02 server03)
@@ -31,7 +36,7 @@ write_policy() {
         'return policy { resources = { address.floating(), systemd.unit { "records.service", port = 7000 } } }' |
         lab_write "$1" /etc/baton/own.lua
 }
-lab_install_baton() { install_packages "$1" packages-2.0 >/dev/null && write_policy "$1" ''; }
+lab_install_baton() { install_packages "$1" "packages-$VERSION" >/dev/null && write_policy "$1" ''; }
 
 print_group() { # LOGIN NODE…
     local host
@@ -52,7 +57,7 @@ move_to() { lab_baton failover --to "$1" --wait && wait_for 90 lab_all_well "$1"
 
 is_converted() { # SERVER
     lab_on "$1" sh -c 'systemctl show -p DropInPaths records | grep "/usr/local/.*baton" &&
-        ! find /run/baton-standby /run/systemd/system -name "*baton-standby*" | grep .'
+        ! find /run/baton-standby /run/systemd/system /etc/systemd/system -name "*baton-standby*" -o -name "50-baton*" | grep .'
 }
 
 upgrade() { # SERVER
@@ -86,20 +91,26 @@ LAB_AT=server03
 lab_install_baton server03 && lab_serve_on server01 >/dev/null &&
     lab_write server03 /var/lib/baton/.ssh/id_ed25519 600 <"$LAB_DIR/controller/id" &&
     lab_write server03 /var/lib/baton/.ssh/known_hosts <"$LAB_DIR/controller/known_hosts" &&
-    lab_on server03 chown -R baton: /var/lib/baton || lab_broken "can't install version 2.0"
+    lab_on server03 chown -R baton: /var/lib/baton || lab_broken "can't install version $VERSION"
 printf '#!/bin/sh\necho "$BATON_NEW_NODE" >/var/lib/baton-hooks/moved\n' |
     lab_write server03 /etc/baton/hooks/completed.d/10-own 755
 echo "<baton>$(print_group '<ssh user="root"/>' server01 server02)</baton>" | lab_write server03 /etc/baton/baton.xml
-require "version 2.0 starts" lab_on server03 systemctl start batond
+require "version $VERSION starts" lab_on server03 systemctl start batond
 require "... and adopts the service" wait_for 90 lab_all_well server01
 require "... and starts it on server02" move_to server02
-require "... and bars server01" wait_for 60 lab_on server01 test -e /run/baton-standby/records.service
-upgrade_with_peers server03
-upgrade_with_old_policy server03
+require "... and bars server01" wait_for 60 lab_on server01 test -e $OLD_BAR
+if [ "$VERSION" = 2.0 ]; then
+    upgrade_with_peers server03
+    upgrade_with_old_policy server03
+fi
+# The standby is asked to start the service throughout the upgrade, also after a reload of its unit files.
+lab_on server01 systemd-run --quiet --unit intruder timeout 300 sh -c \
+    'while sleep 0.2; do systemctl daemon-reload; systemctl start records; done'
 upgrade server03
 for host in server01 server02; do
-    check "$host has the drop-in in place of the start bar" wait_for 60 is_converted $host
+    check "$host has the drop-in in place of the old one" wait_for 60 is_converted $host
 done
+lab_on server01 systemctl stop intruder
 check "the standby can't start the service" lab_on server01 sh -c 'systemctl start records; ! systemctl is-active records'
 check "the owner has the permit" lab_on server02 sh -c 'find /run/baton-permit -type f | grep .'
 check "the service was still not interrupted" is_untouched

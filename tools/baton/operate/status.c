@@ -162,7 +162,7 @@ static void print_group_row(
 static void print_overview(FILE *out, const json_t *groups)
 {
     int name_width = measure_column(groups, "name");
-    const json_t *group, *worst = NULL;
+    const json_t *group, *worst_group = NULL;
     struct headline headline;
     size_t i;
 
@@ -174,15 +174,15 @@ static void print_overview(FILE *out, const json_t *groups)
                 continue;
             }
             print_group_row(out, group, &headline, name_width);
-            if (worst == NULL && headline.level != HEADLINE_OK) {
-                worst = group;
+            if (worst_group == NULL && headline.level != HEADLINE_OK) {
+                worst_group = group;
             }
         }
     }
-    if (worst != NULL) {
+    if (worst_group != NULL) {
         fprintf(
             out, "For all problems of a group, and what to do: baton status %s\n",
-            json_text_at(worst, "name"));
+            json_text_at(worst_group, "name"));
     }
 }
 

@@ -139,7 +139,7 @@ static const struct bad {
      "burns-its-budget.lua:"}, /* somewhere in its loop */
 };
 
-/* True in the suite "explorer". Other runs leave out the exhaustive searches. */
+/* True in the suite "night". Other runs leave out the exhaustive searches. */
 static bool is_exhaustive(void)
 {
     return getenv("BATON_TEST_ALL") != NULL && getenv("BATON_TEST_SECONDS") == NULL && !SANITIZED;

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # follows keys.sh
+# Follows keys.sh.
 # Finds out, without an attempt to log in, whether Baton could use an account. A function that fails prints the reason.
 
 refuse_account() {

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2086  # members.sh sets lists of units
+# shellcheck disable=SC2086  # members.sh sets lists of units
 # The functions that `baton new` runs on a server as root. This file is sent after the functions of node.sh and of
 # lua/scripts/systemd, and is followed by the call of one function.
 # A report consists of lines of "KIND TEXT".
