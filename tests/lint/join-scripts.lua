@@ -1,6 +1,6 @@
--- join-scripts.lua DIRECTORY FILE…: writes the shell scripts of the library's modules (FILE…) to the directory, joined as
--- a node gets them. A line "#@ FILE" precedes each fragment. The joins are the library's own: script_file returns such a
--- line, and this program collects the strings that have one.
+-- join-scripts.lua DIRECTORY FILES: writes the shell scripts of the library's modules (FILES) to the directory, joined
+-- as a node gets them. A line "#@ FILE" precedes each fragment. The joins are the library's own: script_file returns
+-- such a line, and this program collects the strings that have one.
 
 package.path = "tests/policy/?.lua;" .. package.path
 local minihost = require "minihost"

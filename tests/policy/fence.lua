@@ -35,6 +35,45 @@ test("http: a request without a response fails", function()
     equal({ level.run(node) }, { false, "no route" })
 end)
 
+test("http: only a status of 2xx is a power-off", function()
+    for _, code in ipairs { 200, 202, 204, 301, 302, 307, 401, 404, 503 } do
+        local _, level, node = make_http_fence(function() return { code = code, ok = code < 400 } end,
+            { url = "https://cloud/stop" })
+        equal((level.run(node)), code < 300, code)
+    end
+end)
+
+-- The answers of a power switch's program.
+local POWER = { on = {}, off = { code = 3 }, error = { code = 1 }, silence = { unknown = true } }
+
+local function make_power_fence(before, command, after)
+    local status = before
+    local host = minihost.new { answer = function(request)
+        if request.verb == "off" then
+            status = after
+            return POWER[command]
+        end
+        return POWER[status]
+    end }
+    local node = host.node "server01"
+    local power_switch = host.require "power_switch"
+    local switch = power_switch.from_program("switch", 5, function(_, verb) return { verb = verb } end)
+    host.require "resource".set_wait_reason = function() end
+    return power_switch.make_fence({ number = 1, attributes = { ["power-on"] = "false" } }, {}, switch)[1], node
+end
+
+test("power: for all answers, a node is fenced only if a status has said off", function()
+    for before in pairs(POWER) do
+        for command in pairs(POWER) do
+            for after in pairs(POWER) do
+                local level, node = make_power_fence(before, command, after)
+                equal(level.is_off(node) == true, before == "off", before)
+                equal((level.run(node)), before == "off" or after == "off", before .. " " .. command .. " " .. after)
+            end
+        end
+    end
+end)
+
 -- Returns a resource whose status follows `runs`: true (running), false (stopped) or nil (unknown).
 local function stub_resource(host, runs)
     local function status()

@@ -69,10 +69,11 @@ function minihost.new(options)
         host.requests[#host.requests + 1] = request
         local result = { ok = true, failed = false, unknown = false, code = 0, latency = 0, detail = "exit 0",
             out = "", err = "", truncated = false }
-        for key, value in pairs(answer(request) or {}) do
+        local given = answer(request) or {}
+        for key, value in pairs(given) do
             result[key] = value
         end
-        if result.code ~= 0 and not result.unknown then
+        if result.code ~= 0 and not result.unknown and not given.ok then
             result.ok, result.failed = false, true
         elseif result.unknown then
             result.ok = false

@@ -1,5 +1,6 @@
 /* Tests which messages a story causes, with a real controller and the default policy. */
-#include "api/notify/incident.h"
+#include "api/client.h"
+#include "api/notify/internal.h"
 #include "base/text.h"
 #include "base/text_json.h"
 #include "check/simulation.h"
@@ -83,6 +84,31 @@ static void on_record(
     incident_add_record(arg, controller, record, controller_group(controller)->wall_ms);
 }
 
+/* Pairs of warnings that differ in only one part of their identity: code, subject or item. */
+static const char *const warning_pairs[][2][3] = {
+    {{"check-failed", "server02", "share"}, {"check-failed", "server02", "autostart"}},
+    {{"check-failed", "server02", "share"}, {"check-failed", "server01", "share"}},
+    {{"check-failed", "server02", "share"}, {"probe-broken", "server02", "share"}},
+};
+static const char *const (*warnings)[3];
+
+/* The simulator runs no periodic checks. This adds one of `warnings` after each 100 s. */
+static void add_warnings(json_t *incidents, struct run *run, int second)
+{
+    struct world *world = sim_daemon_world(run_get_sim(run), SIM_CONTROLLER);
+    json_t *status = control_json_status(run_get_controller(run), world);
+
+    for (int i = 0; i < 2 && i < second / 100; i++) {
+        json_array_append_new(
+            json_object_get(status, "problems"),
+            json_pack(
+                "{s:s,s:s,s:s,s:s}", "severity", "warning", "code", warnings[i][0], "subject",
+                warnings[i][1], "item", warnings[i][2]));
+    }
+    risk_update(incidents, run_get_controller(run), status, world->ops->wall_ms(world));
+    json_decref(status);
+}
+
 /* Runs the story as batond would, and returns the texts of its messages. */
 static json_t *collect_messages(struct run *run, json_t *incidents)
 {
@@ -92,6 +118,9 @@ static json_t *collect_messages(struct run *run, json_t *incidents)
 
     for (int second = 1; second < END_S; second++) {
         ck_ok(run_advance(run, second * INT64_C(1000), &error));
+        if (warnings != NULL && second % 5 == 0) {
+            add_warnings(incidents, run, second);
+        }
         if (second % 5 == 0 ||
             incident_needs_update(incidents, "files", world->ops->wall_ms(world))) {
             incident_update(incidents, run_get_controller(run), world, false);
@@ -130,7 +159,7 @@ static void expect_messages(const json_t *texts, const char *const *expected)
     ck_assert_msg(expected[i] == NULL, "too few messages:%s", all);
 }
 
-TEST_EACH(a_story_sends_exactly_its_messages, COUNT(stories))
+static void play_story(const char *events, const char *const *expected)
 {
     json_t *incidents = json_array(), *texts;
     struct run_setup setup = {.seed = 1, .quiet = true};
@@ -139,7 +168,7 @@ TEST_EACH(a_story_sends_exactly_its_messages, COUNT(stories))
     struct run *run;
     char text[512];
 
-    snprintf(text, sizeof text, "return scenario 'x' { %s, ends(%d) }", stories[_i].events, END_S);
+    snprintf(text, sizeof text, "return scenario 'x' { %s, ends(%d) }", events, END_S);
     ck_ok(simulation_load_config(
         SOURCE_DIR "/tests/scenario/config/generic-address.xml", NULL, NULL, &simulation, &error));
     ck_ok(scenario_read("test.lua", text, strlen(text), &simulation->site, &scenario, &error));
@@ -149,10 +178,22 @@ TEST_EACH(a_story_sends_exactly_its_messages, COUNT(stories))
     setup.record_arg = incidents;
     ck_ok(run_new(&setup, &run, &error));
     texts = collect_messages(run, incidents);
-    expect_messages(texts, stories[_i].expected);
+    expect_messages(texts, expected);
     run_free(run);
     scenario_free(scenario);
     simulation_free(simulation);
     json_decref(texts);
     json_decref(incidents);
+}
+
+TEST_EACH(a_story_sends_exactly_its_messages, COUNT(stories))
+{
+    play_story(stories[_i].events, stories[_i].expected);
+}
+
+TEST_EACH(a_standing_warning_hides_no_other, COUNT(warning_pairs))
+{
+    warnings = warning_pairs[_i];
+    play_story(
+        "set { failback = false }", (const char *const[]){"13? *at risk*", "23? *at risk*", NULL});
 }
