@@ -194,6 +194,18 @@ def test_late_and_superseded_requests_do_nothing(shell):
     equal(session.request(words('echo', 'stop'), changes=True, operation=9, **scope()).out, b'stop\n')
 
 
+def test_no_start_follows_the_stop_by_the_watcher(shell):
+    session, header = connect(shell), scope()
+    state = Path('/run/baton-watcher') / header['scope'].split('@')[0]
+    uptime = session.request(words('true')).uptime
+    send = lambda sent, **kind: session.request(words('true'), deadline=sent + 60000, timeout=60000, **kind, **header).status
+    state.mkdir(parents=True)
+    (state / 'barred').write_text(f'{uptime}\n')
+    equal((send(uptime, starts=True), send(uptime + 10, starts=True)), ('late', 'exited'))
+    (state / 'stopping').touch()
+    equal((send(uptime + 10, starts=True), send(uptime, changes=True)), ('late', 'exited'))
+
+
 def test_records_do_not_pile_up(shell):
     session = connect(shell)
     for number in range(1, 40):

@@ -113,6 +113,39 @@ test("a witness sends the probe's own bytes, and awaits an answer", function()
     end
 end)
 
+test("a witness's verdict, for each exit code of its script", function()
+    local ANSWER, NO_ANSWER, NO_CONNECTION = 0, 1, 4
+    local cases = {
+        { standby = ANSWER, owner = NO_ANSWER, answers = true },
+        { standby = NO_ANSWER, owner = ANSWER, answers = false },
+        { standby = NO_CONNECTION, owner = ANSWER, answers = true },
+        { standby = NO_CONNECTION, owner = ANSWER, standby_is_open = true, answers = false },
+        { standby = NO_CONNECTION, owner = NO_ANSWER, answers = false },
+        { standby = NO_CONNECTION, owner = NO_CONNECTION, answers = false },
+    }
+    for i, case in ipairs(cases) do
+        local host = minihost.new { answer = function(request)
+            if request.kind == "tcp" then
+                return { code = 1, refused = case.standby_is_open }
+            end
+            return { code = case[request.node.name] }
+        end }
+        local owner = host.node("owner", { owns_group = true })
+        host.node "standby"
+        local list = { host = { operation_on = function() end } }
+        equal((host.require "witness".confirm(list, { port = 25 }, {}, owner)), case.answers, i)
+    end
+end)
+
+test("a stop syncs the share that the service was started with, and the present one", function()
+    local host = minihost.new { group = SITE, param = { standby = "cold" } }
+    local node = host.node "server01"
+    local _, list = host.load "policies/postfix-floating-ip.lua"
+    function list.list_started() return { { share = "/srv/old" }, {} } end
+    equal(list:shares_written_by(node), { "/srv/old", "/srv/mail" })
+    equal(list:list_data_directories(node), { "/srv/old", "/srv/mail" })
+end)
+
 test("listeners are sought at all addresses, and judged by all data", function()
     local host = minihost.new { group = SITE }
     local node, addresses = host.node "server01", "10.9.0.1 10.9.0.100 10.9.0.101"

@@ -446,9 +446,10 @@ TEST(groups_of_a_dead_controller_are_taken_over_with_their_state)
     while (!instance[0].runs[g]) {
         g++;
     }
-    record_grant(0, g, 8);
-    run_for(10);
-    ck_assert_int_eq(instance[0].written, 1);
+    record_grant(0, g, 7);
+    record_grant(0, g, 8); /* while the first is being saved */
+    run_for(20);
+    ck_assert_int_eq(instance[0].written, 2);
     inject_fault(SIM_HANG, 0, SIM_NOWHERE); /* never recovers */
     memset(instance[0].runs, 0, sizeof instance[0].runs);
     run_for(TTL_MS + RENEW_MS + 100);
