@@ -103,6 +103,7 @@ known=''
 if [ -e members ]; then
     read -r known <members
 fi
+: >began
 members=$(list_members $units) || exit 1
 drop_in_root=$(choose_drop_in_root)
 for member in $members; do
@@ -119,6 +120,7 @@ if [ -e reload ]; then
 fi
 remove_old_bar
 printf '%s\n' "$members" >members
+touch -r began members # The status then reports any reload of systemd that this run may have missed.
 if $failed; then
     exit 1
 fi
