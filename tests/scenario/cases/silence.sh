@@ -37,6 +37,8 @@ for heartbeat in 0 0.1; do
         "at(200, $force)" 'expect.serves("server02", { from = 220 })'
     play "also if only the standby reaches it" "$second" 'at(40, second_group(pause()))' "$cut" "$stays" \
         'expect.logged "because the paused group"'
+    play "also if a stop fails" "$second" 'at(40, second_group(pause()))' \
+        'at(60, hang_service "server01", survive_kill "server01")' 'expect.never "a fence"'
     play "but not on a dead server" "$second" 'at(40, second_group(pause()))' 'at(60, crash "server01")' \
         'expect.serves("server02", { from = 80 })' 'expect.not_logged "because the paused group"'
     play "a stopped group prevents nothing" "$second" 'at(40, second_group(stop()))' "$failure" \

@@ -389,3 +389,21 @@ TEST(unknown_belief_value_in_the_journal_means_may_run)
     fixture_check_status(&s, 1);
     ck_belief(1, GROUP_MAY_RUN);
 }
+
+/* Each group on a server must learn what any other has heard, whichever of them comes first. */
+TEST_EACH(merged_answers_keep_the_newest_of_each_kind, 2)
+{
+    const struct group_answers groups[] = {
+        {.answered_ms = 2, .denied_ms = 3, .witnessed_ms = 6, .paused = "web"},
+        {.answered_ms = 1, .denied_ms = 4, .is_answering = true},
+    };
+    struct group_answers merged = {0};
+
+    group_merge_answers(&merged, &groups[_i]);
+    group_merge_answers(&merged, &groups[1 - _i]);
+    ck_assert_int_eq(merged.answered_ms, 2);
+    ck_assert_int_eq(merged.denied_ms, 4);
+    ck_assert_int_eq(merged.witnessed_ms, 6);
+    ck_assert_str_eq(merged.paused, "web");
+    ck_assert(merged.is_answering);
+}
