@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC3013  # follows permit/common.sh; dash, bash and BusyBox have -nt
+# shellcheck disable=SC3013  # follows permit/common.sh; dash, bash and BusyBox have -ot
 # Prints the boot ID, whether the shutdown unit $1 has run the stop list, and the state of the files of the group $2.
 # status_request.lua describes the fields.
 is_complete() {
@@ -31,7 +31,8 @@ if controls_systemd; then
     if ! is_complete "$1"; then
         fields="$fields incomplete"
     fi
-    if [ /run/systemd -nt "/run/$1/members" ]; then
+    # BusyBox compares whole seconds, so an equal time counts as later.
+    if [ -e "/run/$1/members" ] && ! [ /run/systemd -ot "/run/$1/members" ]; then
         fields="$fields reloaded"
     fi
 fi
