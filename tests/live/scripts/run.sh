@@ -3,6 +3,8 @@
 # of this directory. They share one server, on which a batond has installed its files and then exited.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
+# shellcheck source=tests/able
+. "$LAB_ROOT/tests/able" nft perl apt-get
 lab_load scripts
 lab_enter systemd "$@"
 parts=("${@:2}")

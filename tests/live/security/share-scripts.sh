@@ -1,7 +1,8 @@
 #!/bin/bash
 # The scripts that work on the share, against what its other users can put there. No watcher is started.
 # shellcheck disable=SC2016  # for the inner shells
-[ "$(id -u)" = 0 ] || { echo "skipped: this needs root" && exit 77; }
+# shellcheck source=tests/able
+. "$(dirname "$0")/../../able" root python3 setpriv
 cd "$(dirname "$0")/../../../lua/scripts" || exit
 # shellcheck source=tests/lab/checks
 . ../../tests/lab/checks
