@@ -3,10 +3,10 @@
 # shellcheck source=tests/scenario/cases/common
 . "$(dirname "$0")/common"
 RESOURCES="<unit name='db.service' port='5432'/><unit name='app.service' port='8080'/>" configure default.lua
-for work in restart_service upgrade_service; do
+for action in restart_service upgrade_service; do
     simulate <<END || exit
-return scenario "$work" {
-    at(60, $work("server01", 60, "db.service"), hang_service("server01", "app.service")),
+return scenario "$action" {
+    at(60, $action("server01", 60, "db.service"), hang_service("server01", "app.service")),
     at(120, recover_service("server01", "app.service")),
     expect.never "a move",
     expect.not_logged "restart in place",
