@@ -31,6 +31,7 @@ files["tests/policy/bad/*.lua"] = closed(seen_by_policies)
 files["tests/policy/one-resource.lua"] = closed(seen_by_policies)
 files["tests/policy/edited.lua"] = closed(seen_by_policies)
 files["tests/policy/slow-probes.lua"] = closed(seen_by_policies)
+files["tests/policy/own-*.lua"] = closed(seen_by_policies)
 for _, name in ipairs { "address", "control", "probes" } do
     files["tests/bench/" .. name .. ".lua"] = closed(seen_by_policies)
 end
@@ -44,6 +45,7 @@ local seen_by_scenarios = {
     "fill_node_disk", "delay_writes", "hang_watcher", "shut_down", "crash_loop", "fail_unit", "run_outside_unit", "end_outside_unit",
     "restart_service", "upgrade_service", "hide_ports", "block_login", "occupy_ports", "fill_share",
     "lock_packages", "terminate_service", "lose_daemon", "hang_status", "uninstall_service",
+    "unplug", "plug_in", "rescue", "lose_backend", "restore_backend", "fail_check", "pass_check",
     "slow_start", "slow_stop", "queue_start", "survive_stop", "survive_kill",
     "postpone", "lose_store", "restore_store", "restore_store_late",
     "replace", "action_late", "action_twice",

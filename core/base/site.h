@@ -76,6 +76,7 @@ struct site {
     bool is_local[SITE_NODES_MAX];      /* the node is this controller's machine, also in a pool */
     const char *member[SITE_NODES_MAX]; /* name of the pool's <member> on the node, or NULL */
     int edits, renames; /* counts of simulated configuration edits; see sim/scenario/edit.c */
+    const char *added;  /* the service that such an edit has added, or NULL */
     int n_params;
     const struct world_pair *param; /* the policy's <set> elements; `param` in Lua */
     int n_origins;

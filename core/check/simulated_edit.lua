@@ -1,12 +1,13 @@
 -- Simulates an edited configuration for any policy: all resources except addresses get different commands, and after a
--- rename also different names. This chunk runs before the policy's file; see core/sim/scenario/edit.c.
-local edits, renames = ...
+-- rename also different names; or a service is added.
+-- This chunk runs before the policy's file; see core/sim/scenario/edit.c.
+local edits, renames, added = ...
 
 local resource_list = require "resource_list"
 local new = resource_list.new
 
 local function edit_resource(r)
-    if renames > 0 then
+    if renames > 0 and r.name ~= added then
         r.name = ("%s-%d"):format(r.name:sub(1, 56), renames)
     end
     r.sim_name = ("%s#%d"):format(r.sim_name, edits)
@@ -26,10 +27,14 @@ local function has_only_commands(r)
     return true
 end
 
-function resource_list.new(...)
-    local list = new(...)
+function resource_list.new(resources, host)
+    if added then
+        local make = require("remote").on_windows() and require("windows").service or require("systemd").unit
+        table.insert(resources, make { added })
+    end
+    local list = new(resources, host)
     for _, r in ipairs(list) do
-        if not r.address and has_only_commands(r) then
+        if edits > 0 and not r.address and has_only_commands(r) then
             edit_resource(r)
         end
     end

@@ -6,6 +6,7 @@
 #include "base/text_json.h"
 #include "check/etcd_placement.h"
 #include "check/loader.h"
+#include "check/reporter.h"
 #include "engine/policy/host.h"
 #include "live/exec/hooks.h"
 
@@ -32,7 +33,7 @@ static void prepare_lua(lua_State *L)
     const struct site *site = host_get_policy(L)->site;
 
     loader_add_globals(L);
-    if (site->edits == 0) {
+    if (site->edits == 0 && site->added == NULL) {
         return;
     }
     if (luaL_loadbufferx(L, simulated_edit, strlen(simulated_edit), "=edit", "t") != LUA_OK) {
@@ -40,7 +41,8 @@ static void prepare_lua(lua_State *L)
     }
     lua_pushinteger(L, site->edits);
     lua_pushinteger(L, site->renames);
-    lua_call(L, 2, 0);
+    lua_pushstring(L, site->added);
+    lua_call(L, 3, 0);
 }
 
 /* Loads the policy from the cached text; the `load` callback of struct run_setup. */
@@ -146,6 +148,7 @@ void simulation_fill_setup(struct simulation *simulation, struct run_setup *setu
     setup->pool = simulation->pool.ttl_ms > 0 ? &simulation->pool : NULL;
     setup->store = simulation->store;
     setup->hooks = (struct sim_hooks){simulation->config != NULL ? list_hooks : NULL, simulation};
+    setup->reporter = &reporter_ops;
     setup->load = load_cached_policy;
     setup->load_arg = simulation;
 }

@@ -353,6 +353,8 @@ struct world_log {
 struct world_ops {
     /* Optional: returns the result that a scenario prescribes for a probe, or GROUP_UNKNOWN. */
     enum group_outcome (*probe_stub)(struct world *world, int node, const char *probe);
+    /* The same for a readiness check. */
+    enum group_outcome (*check_stub)(struct world *world, int node, const char *check);
     /* Returns milliseconds of a monotonic clock that keeps running during suspend. */
     int64_t (*now_ms)(struct world *world);
     /* Returns milliseconds since 1970, UTC; for display only. */
@@ -402,6 +404,12 @@ static inline uint64_t world_start(
 static inline void world_cancel(struct world *world, uint64_t request)
 {
     world->ops->cancel(world, request);
+}
+
+static inline enum group_outcome world_check_stub(struct world *world, int node, const char *check)
+{
+    return world->ops->check_stub != NULL ? world->ops->check_stub(world, node, check)
+                                          : GROUP_UNKNOWN;
 }
 
 static inline enum group_outcome world_probe_stub(struct world *world, int node, const char *probe)

@@ -5,6 +5,11 @@ static struct world *inner_world(struct world *world)
     return ((struct world_proxy *)world)->behind;
 }
 
+static enum group_outcome proxy_check_stub(struct world *world, int node, const char *check)
+{
+    return world_check_stub(inner_world(world), node, check);
+}
+
 static enum group_outcome proxy_probe_stub(struct world *world, int node, const char *probe)
 {
     return world_probe_stub(inner_world(world), node, probe);
@@ -64,6 +69,7 @@ static void proxy_log(struct world *world, const struct world_log *line)
 void world_proxy_init(struct world_proxy *front, struct world *to)
 {
     front->ops = (struct world_ops){
+        .check_stub = proxy_check_stub,
         .probe_stub = proxy_probe_stub,
         .now_ms = proxy_now_ms,
         .wall_ms = proxy_wall_ms,

@@ -146,6 +146,8 @@ function assembly.complete(spec, host)
     spec.resources = { required = list.services, table.unpack(list) }
     spec.judged = list.judged
     spec.own = list.own
+    spec.has_own_health = list.has_own_health
+    spec.has_own_restart = list.has_own_restart == true
     spec.needed = list.shared_requirements
     spec.custom = probe_list.find_custom(list)
     spec.checks[#spec.checks + 1] = node_hooks.make_check(set)

@@ -209,6 +209,9 @@ function repairs.build(list, wanted)
         local first = #items + 1
         local only_if = item.only_if
         item.only_if = nil
+        if item.builtin == "restart" and (next(only_if or {}) or item.spec.when) then
+            list.has_own_restart = true
+        end
         if BUILTIN[item.builtin] then
             BUILTIN[item.builtin](list, item.spec, items)
         else

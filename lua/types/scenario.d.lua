@@ -115,6 +115,18 @@ function fail_probe(node, name) end
 ---@return ScenarioAction
 function pass_probe(node, name) end
 
+--- Makes a readiness check fail on a node, from now on. All other checks pass.
+---@param node string
+---@param name string  the check's name
+---@return ScenarioAction
+function fail_check(node, name) end
+
+--- Ends `fail_check`.
+---@param node string
+---@param name string  the check's name
+---@return ScenarioAction
+function pass_check(node, name) end
+
 --- Makes each command that contains the text `part` print `output`, with the options `on` (a node) and `code` (0).
 ---@param part string
 ---@param output string
@@ -172,6 +184,21 @@ function replace(node) end
 ---@param node string
 ---@return ScenarioAction
 function recover(node) end
+
+--- Cuts all links of a node or the controller, as a dead switch port does.
+---@param node string
+---@return ScenarioAction
+function unplug(node) end
+
+--- Ends `unplug`.
+---@param node string
+---@return ScenarioAction
+function plug_in(node) end
+
+--- Starts the group on a node as `baton-node rescue` does, but without its tests.
+---@param node string
+---@return ScenarioAction
+function rescue(node) end
 
 --- Crashes a service.
 ---@param node string
@@ -306,6 +333,19 @@ function lose_daemon(node, service) end
 ---@return ScenarioAction
 ---@package
 function hang_status(node, service) end
+
+--- Makes a service answer with errors, as without its database. If it starts meanwhile, the errors last until its
+--- next start.
+---@param node string
+---@param service? string
+---@return ScenarioAction
+function lose_backend(node, service) end
+
+--- Ends `lose_backend`.
+---@param node string
+---@param service? string
+---@return ScenarioAction
+function restore_backend(node, service) end
 
 --- Removes a service's unit or program, until `allow_start_stop`. A running service keeps running.
 ---@param node string
@@ -603,7 +643,8 @@ function start_daemon(controller) end
 
 --- An edit of the configuration, applied before a reload or a kill.
 ---@class EditOptions
----@field edit? "commands"|"names"  gives all resources except addresses new commands, or new names too
+---@field edit? "commands"|"names"|"add"  gives all resources except addresses new commands, or new names too; or
+---   appends the resource added.service
 ---@field set? table<string, string|number|boolean>  new values of policy settings
 
 --- Reloads the configuration in all daemons, or in the one named first: `reload("server01", { edit = "names" })`.
@@ -758,7 +799,7 @@ function expect.outage(bound) end
 function expect.moves(count) end
 
 --- Expects that an event never happens.
----@param what "two nodes serve"|"nobody serves"|"a move"|"a failover"|"a failback"|"a failed move"|"a fence"|"a block"|"a command"
+---@param what "two nodes serve"|"nobody serves"|"a move"|"a failover"|"a failback"|"a failed move"|"a fence"|"a block"|"a command"|"a broken promise"
 ---@return ScenarioItem
 function expect.never(what) end
 

@@ -139,11 +139,13 @@ const struct command commands[] = {
      "  baton simulate /etc/baton/baton.xml scenarios/*.lua --junit report.xml\n"
      "  baton simulate /etc/baton/baton.xml lunch.lua --html lunch.html\n"},
     {"explore", "[CONFIG|POLICY]", 0, 1, command_explore,
-     "try every single fault, and find one that breaks the policy",
+     "search for faults under which a promise breaks",
+     "Tries every single fault, and then plays stories: hours of overlapping faults\n"
+     "and commands. A failure is written as a short scenario.\n"
      "Needs no batond. Exits with 1 if it finds one, or if the search is cut short.\n"
      "Each further fault at once takes several hundred times as long.\n",
      "  baton explore /etc/baton/baton.xml\n"
-     "  baton explore mail.lua --faults 2 --seeds 100000 --jobs 8\n"},
+     "  baton explore mail.lua --faults 0 --seeds 5000 --jobs 8\n"},
     {"policy check", "FILE", 1, 1, command_policy_check,
      "load a policy, warn of mistakes, and show how failures end", "Needs no batond.\n",
      "  baton policy check mail.lua\n"

@@ -19,11 +19,12 @@
 
 /* The actions that are not in the simulator's table of faults. */
 static const char *const actions[] = {
-    "fail_probe",   "pass_probe", "command_prints",  "url_answers", "kill_daemon",
-    "start_daemon", "failover",   "failback",        "maintenance", "end_maintenance",
-    "pause",        "resume",     "confirm_stopped", "drill",       "fence_drill",
-    "reload",       "alert.down", "alert.clear",     "stop",        "start",
-    "restart",      "fail_hook",  "pass_hook",       "begins",
+    "fail_probe",  "pass_probe",      "fail_check",   "pass_check", "command_prints",
+    "url_answers", "kill_daemon",     "start_daemon", "failover",   "failback",
+    "maintenance", "end_maintenance", "pause",        "resume",     "confirm_stopped",
+    "drill",       "fence_drill",     "reload",       "alert.down", "alert.clear",
+    "stop",        "start",           "restart",      "fail_hook",  "pass_hook",
+    "begins",
 };
 
 struct typed_event {
@@ -120,7 +121,10 @@ static size_t count_texts(const char *name)
     if (strstr(name, "_hook") != NULL) {
         return 1;
     }
-    return strstr("fail_probe pass_probe command_prints url_answers", name) != NULL ? 2 : 0;
+    return strstr("fail_probe pass_probe fail_check pass_check command_prints url_answers", name) !=
+                   NULL
+               ? 2
+               : 0;
 }
 
 static bool has_key(const char *word, const char *key)

@@ -208,6 +208,21 @@ static void on_shared_timer(void *arg, uint64_t request, const struct world_resu
     store_result(entry, GROUP_OK, detail, "");
 }
 
+static enum group_outcome find_stub(const struct entry *entry)
+{
+    return world_check_stub(entry->readiness->setup.world, entry->item.node, entry->item.name);
+}
+
+static void on_stub_timer(void *arg, uint64_t request, const struct world_result *result)
+{
+    struct entry *entry = arg;
+
+    (void)request;
+    (void)result;
+    entry->timer = 0;
+    store_result(entry, find_stub(entry), "as the scenario says", "");
+}
+
 /* Runs a check as soon as it has its turn on the server. */
 static void run_check(void *arg)
 {
@@ -219,6 +234,10 @@ static void run_check(void *arg)
     const struct entry *shared = find_shared_pass(entry);
     struct baton_error error;
 
+    if (find_stub(entry) != GROUP_UNKNOWN) {
+        entry->timer = world_start(readiness->setup.world, &moment, on_stub_timer, entry);
+        return;
+    }
     if (shared != NULL) {
         memcpy(entry->item.detail, shared->item.detail, sizeof entry->item.detail);
         entry->timer = world_start(readiness->setup.world, &moment, on_shared_timer, entry);

@@ -118,6 +118,7 @@ struct policy_resource {
 };
 
 struct policy_table {
+    bool has_own_health, has_own_restart;   /* the policy has its own conditions for these */
     const char *health_at, *remediation_at; /* where these keys are: "default.lua:34"; or NULL */
 
     struct policy_resource resource[GROUP_RESOURCES_MAX]; /* same order as rules.resource[] */

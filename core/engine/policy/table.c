@@ -375,6 +375,8 @@ void table_read_policy(lua_State *L)
         policy->health_ref = store_function(L, index, "health", "policy");
     }
     lua_pop(L, 1);
+    policy->table.has_own_health = table_get_bool(L, index, "has_own_health", false);
+    policy->table.has_own_restart = table_get_bool(L, index, "has_own_restart", false);
     policy->table.health_at = read_place(L, index, "health_at");
     policy->table.remediation_at = read_place(L, index, "remediation_at");
     policy->table.rules.n_remediations =

@@ -13,6 +13,7 @@
 #include "config/config.h"
 #include "engine/controller/controller.h"
 #include "engine/server.h"
+#include "live/journal/incidents/span_tracker.h"
 #include "live/journal/journal.h"
 #include "live/live.h"
 
@@ -40,8 +41,7 @@ struct daemon_group {
     struct daemon_config *config; /* configuration that the group's policy points into */
     struct site *site;            /* the group's nodes and settings, which its policy points into */
     bool skipped;                 /* the last reload skipped this group */
-    struct span span;             /* the current state of the service; see uptime.c */
-    bool is_outage_proven;        /* in this span, the service was seen stopped or broken */
+    struct span_tracker uptime;
 };
 
 struct daemon {
@@ -152,7 +152,7 @@ void notifier_remove_group(struct notifier *n, const char *group);
 
 /* ---- uptime.c: the availability in the history ---- */
 
-#define UPTIME_SAVE_S 10 /* interval at which the daemon calls uptime_save */
+#define UPTIME_SAVE_S SPAN_TRACKER_S /* interval at which the daemon calls uptime_save */
 
 /* Journals the change of the service's state that the record may have brought. */
 void uptime_add_record(struct daemon_group *group, const struct group_record *record);

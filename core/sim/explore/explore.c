@@ -37,6 +37,7 @@ const char *explore_failure_name(enum explore_failure_kind kind)
         [EXPLORE_LIVELOCK] = "livelock",
         [EXPLORE_LOST_DATA] = "lost-data",
         [EXPLORE_HARM] = "harm",
+        [EXPLORE_UNTRUE] = "untrue",
         [EXPLORE_BROKEN] = "policy-error",
         [EXPLORE_FAILED_MOVE] = "failed-move",
         [EXPLORE_BLOCKED] = "blocked",
@@ -133,6 +134,11 @@ static bool merge_results(
         struct unit_result *result = &results[i];
 
         all->waits += result->waits;
+        all->stories += result->story_ms > 0;
+        all->story_ms += result->story_ms;
+        for (k = 0; k < PROMISE_PRICES; k++) {
+            all->prices[k] += result->prices[k];
+        }
         all->points += result->points;
         all->done.pruned += result->pruned;
         for (k = 0; k < result->n_keys; k++) {
@@ -309,7 +315,7 @@ enum baton_err explore(
     if (err == BATON_OK && !is_search_done(&search, found) && setup->seeds > 0) {
         result->done.level = 0;
         result->done.random = true;
-        search.work.n_units = (setup->seeds + UNIT_SEEDS - 1) / UNIT_SEEDS;
+        search.work.n_units = setup->seeds;
         err = run_level(&search, found, error);
     }
     if (err == BATON_OK && found->broken) {

@@ -1,7 +1,7 @@
 /* The explorer: searches for fault sequences that make a policy fail.
  *
  * It injects each fault at each decision point, then all pairs of faults and so on up to `faults`,
- * and then random sequences. It checks that two nodes never serve at once, that no invariant
+ * and then plays random stories (story.c). It checks the promises (sim/promise), that no invariant
  * breaks, and that the group serves again within the recovery bound after the faults have ended.
  *
  * A run starts with one node serving; a start with none or two counts as a fault. Faults are
@@ -46,7 +46,7 @@
 
 struct explore_progress {
     int level;   /* current search depth: faults per simulation */
-    bool random; /* the systematic search is done, and random fault sequences are tried */
+    bool random; /* the systematic search is done, and stories are played */
     int64_t runs, tasks_done, tasks;
     int64_t states; /* number of distinct states visited */
     int64_t pruned;
@@ -57,7 +57,7 @@ struct explore_setup {
     struct run_setup run; /* simulation settings; the search sets scenario, seed and quiet */
     int faults;           /* faults per run; at most EXPLORE_FAULTS_MAX */
     int depth;            /* fault injection points per simulation; 0: EXPLORE_DEPTH */
-    int64_t seeds;        /* number of random runs after the systematic search */
+    int64_t seeds;        /* number of stories after the systematic search */
     uint64_t first_seed;
     int jobs;         /* worker processes; 0: one per core */
     int64_t time_ms;  /* time limit; 0: none. Reporting a failure may take slightly longer */
@@ -83,8 +83,8 @@ enum explore_failure_kind {
     EXPLORE_FAILED_MOVE,
     /* the group waits for an operator even without a fault, so the search would test nothing */
     EXPLORE_BLOCKED,
-    EXPLORE_HARM, /* Baton stopped or fenced a service that was only restarted, upgraded or hidden
-                   */
+    EXPLORE_HARM,   /* Baton stopped or fenced a service without a reason */
+    EXPLORE_UNTRUE, /* the headline, a message or the history did not match the client */
 };
 
 struct explore_failure {
@@ -106,7 +106,9 @@ struct explore_result {
     bool interrupted; /* the search was ended by `stop` */
     /* Describes the endless failovers of a simulation that the time limit aborted; else "". */
     char livelock[GROUP_TEXT_MAX];
-    int64_t waits; /* simulations that rightly ended waiting for an operator */
+    int64_t waits;                  /* simulations that rightly ended waiting for an operator */
+    int64_t stories, story_ms;      /* number and total length of the stories that were played */
+    int64_t prices[PROMISE_PRICES]; /* how often each has excused Baton in a story */
     bool failed;
     struct explore_failure failure; /* the shortest failure found */
 };

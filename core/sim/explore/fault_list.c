@@ -1,6 +1,7 @@
 /* Builds the list of actions to try for one group: every simulated fault for each node, resource,
  * link and effect that the policy can notice, kills of the daemon, and operator commands. */
 #include "internal.h"
+#include "sim/world/ability.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -40,6 +41,20 @@ static const struct fault_spec lifecycle_specs[] = {
     {SIM_LOSE_DAEMON, 0},
 };
 
+/* Faults that only stories draw. */
+static const struct fault_spec story_specs[] = {
+    {SIM_UNPLUG, 0},
+    {SIM_RESCUE, 0},
+    {SIM_FILL_NODE_DISK, 0},
+    {SIM_LOCK_PACKAGES, 0},
+    {SIM_LOSE_BACKEND, 0},
+    {SIM_HANG_STATUS, 0},
+    {SIM_UNINSTALL_SERVICE, 0},
+    {SIM_FILL_SHARE, 0},
+    {SIM_STEAL_ADDRESS, 0},
+    {SIM_SLOW_START, 700},
+};
+
 #define POWER ".power" /* marks the effect names of power fencing, as in "server01.power.off" */
 
 /* ---- Adding actions ------------------------------------------------------------------------ */
@@ -75,6 +90,7 @@ struct scenario_action *fault_list_init_action(
     memset(action, 0, sizeof *action);
     action->kind = kind;
     action->at = action->node = GROUP_NOBODY;
+    action->ends_ms = -1;
     action->fault.place = action->fault.other = SIM_NOWHERE;
     return action;
 }
@@ -229,7 +245,7 @@ static void add_faults_of_kind(
         add_node_faults(fault_list, sim, spec);
         break;
     default:
-        if (spec->kind == SIM_HANG || spec->kind == SIM_JUMP_CLOCK) {
+        if (sim_fault_takes_controller(spec->kind) || spec->kind == SIM_JUMP_CLOCK) {
             add_fault(fault_list, spec, SIM_CONTROLLER, "");
         }
         add_node_faults(fault_list, sim, spec);
@@ -456,6 +472,69 @@ static void drop_impossible_faults(struct fault_list *fault_list, struct player 
     free(checkpoint.bytes);
 }
 
+/* Adds a failure of a probe or check on each node. It has two stubs: the second lets it pass. */
+static void add_stubs(struct fault_list *fault_list, int n_nodes, const char *name, int *n_stubs)
+{
+    struct scenario_action action;
+
+    for (int node = 0; node < n_nodes && *n_stubs < SIM_STUBS_MAX; node++) {
+        fault_list_init_action(&action, SCENARIO_STUB)->node = node;
+        action.down = true;
+        action.stub = *n_stubs;
+        *n_stubs += 2;
+        snprintf(action.name, sizeof action.name, "%s", name);
+        add_action(fault_list, &action, false);
+    }
+}
+
+/* No fault of the world affects a policy's own commands and functions, so they fail by decree. */
+static void add_stub_actions(struct fault_list *fault_list, const struct run *run)
+{
+    const struct controller *controller = run_get_controller(run);
+    const struct policy_table *table =
+        controller != NULL ? policy_definition(controller_policy(controller)) : NULL;
+    int n_nodes = run_get_sim(run)->n_nodes, n_stubs = 0;
+
+    add_stubs(fault_list, n_nodes, FAULT_LIST_CHECK, &n_stubs);
+    for (int i = 0; table != NULL && i < table->rules.n_probes; i++) {
+        const struct group_probe_rules *rules = &table->rules.probe[i];
+        bool is_unmodelled = table->probe[i].scripted || table->probe[i].request.kind == WORLD_EXEC;
+
+        if (rules->custom && !rules->own && !rules->needed && is_unmodelled) {
+            add_stubs(fault_list, n_nodes, rules->name, &n_stubs);
+        }
+    }
+}
+
+static void add_story_actions(struct fault_list *fault_list, struct player *player)
+{
+    const struct site *site = player->setup->run.site;
+    struct scenario_action action;
+    int n_systematic = fault_list->n;
+
+    simulate_action(player, SEQUENCE_ONE, NULL);
+    for (size_t i = 0; i < sizeof story_specs / sizeof story_specs[0]; i++) {
+        add_faults_of_kind(fault_list, player, &story_specs[i]);
+    }
+    for (int i = 0; i < site->n_nodes; i++) {
+        add_operator_command(fault_list, GROUP_CMD_MAINTENANCE, i);
+        if (site->gateway != NULL) {
+            add_link(
+                fault_list, &(struct fault_spec){SIM_CUT, 0}, SIM_NODE + i, SIM_GATEWAY, false);
+        }
+    }
+    add_operator_command(fault_list, GROUP_CMD_STOP, GROUP_NOBODY);
+    add_operator_command(fault_list, GROUP_CMD_RESTART, GROUP_NOBODY);
+    add_operator_command(fault_list, GROUP_CMD_DRILL, GROUP_NOBODY);
+    add_stub_actions(fault_list, player->run);
+    fault_list_init_action(&action, SCENARIO_RELOAD)->edit = SCENARIO_EDIT_ADD;
+    if (run_execute_action(player->run, &action, NULL) == BATON_OK) { /* A fence may forbid it. */
+        add_action(fault_list, &action, false);
+    }
+    fault_list->n_story = fault_list->n;
+    fault_list->n = n_systematic;
+}
+
 enum baton_err fault_list_generate(
     struct fault_list *fault_list, struct player *player, struct baton_error *error)
 {
@@ -470,7 +549,8 @@ enum baton_err fault_list_generate(
     player->effect = NULL;
     drop_impossible_faults(fault_list, player);
     add_undo_actions(fault_list);
-    if (fault_list->n == FAULT_LIST_MAX) {
+    add_story_actions(fault_list, player);
+    if (fault_list->n_story == FAULT_LIST_MAX) {
         return baton_fail(
             error, BATON_LIMIT, "there are more than %d faults to try for this group",
             FAULT_LIST_MAX);
@@ -480,14 +560,33 @@ enum baton_err fault_list_generate(
 
 /* ---- Properties of an action ----------------------------------------------------------------- */
 
+static enum group_command get_opposite(enum group_command command)
+{
+    switch (command) {
+    case GROUP_CMD_PAUSE:
+        return GROUP_CMD_RESUME;
+    case GROUP_CMD_STOP:
+        return GROUP_CMD_START;
+    case GROUP_CMD_MAINTENANCE:
+        return GROUP_CMD_MAINTAINED;
+    default:
+        return command;
+    }
+}
+
 bool fault_list_get_undo(const struct scenario_action *action, struct scenario_action *undo)
 {
     const struct sim_fault_definition *row;
 
     *undo = *action;
     if (action->kind == SCENARIO_COMMAND) {
-        undo->command = GROUP_CMD_RESUME;
-        return action->command == GROUP_CMD_PAUSE;
+        undo->command = get_opposite(action->command);
+        return undo->command != action->command;
+    }
+    if (action->kind == SCENARIO_STUB) {
+        undo->down = false;
+        undo->stub++;
+        return true;
     }
     if (action->kind != SCENARIO_FAULT) {
         return false; /* a killed daemon restarts by itself */
@@ -518,6 +617,7 @@ bool fault_list_is_same_action(const struct scenario_action *a, const struct sce
     }
     switch (a->kind) {
     case SCENARIO_STUB:
+        return a->stub == b->stub;
     case SCENARIO_JOIN:
     case SCENARIO_FAULT:
         return f->kind == g->kind && f->place == g->place && f->other == g->other &&
@@ -537,7 +637,7 @@ bool fault_list_is_same_action(const struct scenario_action *a, const struct sce
 void fault_list_randomise(struct scenario_action *action, double draw)
 {
     if (action->kind == SCENARIO_KILL) {
-        action->restart_ms = (int64_t)(draw * draw * 40000);
+        action->restart_ms = (int64_t)(draw * draw * draw * 600) * 1000;
         return;
     }
     if (action->kind != SCENARIO_FAULT) {
@@ -584,6 +684,22 @@ static bool is_managed(const struct sim *sim, const char *service)
     return service[0] == '\0' || sim_is_managed(sim, resource);
 }
 
+/* The rescuer answers for "never two": no controller acts on the node, and nothing runs elsewhere.
+ */
+static bool may_rescue(const struct run *run, int node)
+{
+    const struct sim *sim = run_get_sim(run);
+
+    for (int i = 0; i < sim->n_nodes; i++) {
+        bool is_controlled = run_get_controller(run) != NULL && !ability_assess(sim, i).is_silent;
+
+        if (is_controlled || ability_assess(sim, i).has_instance || sim->node[i].old.exists) {
+            return false;
+        }
+    }
+    return sim->node[node].system != SIM_WINDOWS && !sim_has_orphaned_command(sim);
+}
+
 bool fault_list_allows(const struct run *run, const struct scenario_action *action)
 {
     const struct sim *sim = run_get_sim(run);
@@ -594,6 +710,9 @@ bool fault_list_allows(const struct run *run, const struct scenario_action *acti
     if (action->kind == SCENARIO_COMMAND && action->command == GROUP_CMD_CONFIRM_STOPPED) {
         /* The simulated operator never confirms that a node has stopped while it still runs. */
         return !sim->node[action->node].on && !sim->node[action->node].old.exists;
+    }
+    if (action->kind == SCENARIO_FAULT && action->fault.kind == SIM_RESCUE) {
+        return may_rescue(run, action->fault.place - SIM_NODE);
     }
     if (action->kind == SCENARIO_FAULT && action->fault.kind == SIM_REPLACE) {
         return is_token_journalled(run, action->fault.place - SIM_NODE);

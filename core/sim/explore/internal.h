@@ -50,7 +50,8 @@ struct fault_item {
 };
 
 struct fault_list {
-    int n;
+    int n;       /* the items that the systematic search tries */
+    int n_story; /* with those that only stories draw, which follow */
     struct fault_item item[FAULT_LIST_MAX];
 };
 
@@ -61,6 +62,9 @@ struct fault_spec {
 };
 struct scenario_action *fault_list_init_action(
     struct scenario_action *action, enum scenario_action_kind kind);
+
+/* The readiness check that stories let fail; every node has it. */
+#define FAULT_LIST_CHECK "fencing-tokens"
 
 struct player;
 /* Fills the list with all faults to try on the group's nodes and on its policy's commands. */
@@ -82,12 +86,13 @@ enum sequence_start {
     SEQUENCE_TWO,
 };
 #define SEQUENCE_STARTS      3
-#define SEQUENCE_ACTIONS_MAX 40
+#define SEQUENCE_ACTIONS_MAX 100
 
 enum sequence_lasts {
     SEQUENCE_REPAIRED = 0, /* the faults are repaired once the run has settled */
     SEQUENCE_LASTS_ON_ONE,
     SEQUENCE_LASTS_ON_ALL,
+    SEQUENCE_STORY, /* the actions are played until `end_ms`, and nothing else is repaired */
 };
 
 struct sequence {
@@ -96,6 +101,7 @@ struct sequence {
     int n;
     struct {
         int64_t at_ms; /* when the action is injected, after that instant's events */
+        int episode;   /* in a story: the same for the beginning and the end of a fault */
         bool repair;   /* the action repairs a fault */
         struct scenario_action action;
     } step[SEQUENCE_ACTIONS_MAX];
@@ -116,13 +122,17 @@ struct prefix {
     int32_t *point_ms; /* ascending times at which a further fault can be injected; owned */
 };
 
-/* Inserts an action into a fault sequence, after those of the same time. Ignored if it is full. */
-void sequence_add(
+/* Inserts an action into a fault sequence, after those of the same time. Returns its index, or -1
+ * if the sequence is full. */
+int sequence_add(
     struct sequence *sequence, int64_t at_ms, const struct scenario_action *action, bool repair);
 void sequence_remove(struct sequence *sequence, int index);
-/* Generates a random fault sequence from `seed`. */
-void sequence_generate(
-    const struct fault_list *fault_list, uint64_t seed, struct sequence *sequence);
+/* ---- story.c: hours of overlapping faults and commands ---- */
+
+/* Generates the story of `seed`. Every tenth lasts six hours, and the others one. */
+void story_generate(
+    const struct fault_list *fault_list, const struct site *site, uint64_t seed,
+    struct sequence *sequence);
 
 /* ---- visited.c: states that have been explored --------------------------------------------- */
 
@@ -157,8 +167,6 @@ struct history {
     int faults, moves, moves_max, owner;
     bool served;       /* the current owner has served the client */
     unsigned affected; /* bit mask of the nodes that any fault so far may have affected */
-    bool by_hand;      /* a fault may have started a service without Baton */
-    bool harmless;     /* the service was served, and nothing since has been a reason to stop it */
     bool filled;       /* a journal's disk has been full at some time */
 };
 
@@ -175,6 +183,7 @@ enum play_end {
 struct verdict {
     enum play_end end;
     enum explore_failure_kind kind; /* kind of failure, if `end` is PLAY_FAILED */
+    const char *clause;             /* of a broken promise, as in promise_result; otherwise NULL */
     char text[GROUP_TEXT_MAX * 2];
 };
 
@@ -198,6 +207,7 @@ struct player {
     int64_t bound_ms;
     void *region;
     struct scenario scenario[SEQUENCE_STARTS];
+    char stub_name[SIM_STUBS_MAX][GROUP_NAME_MAX];
     struct run *run; /* allocated in `region` */
     struct history history;
     struct checkpoint start[SEQUENCE_STARTS];
@@ -207,9 +217,8 @@ struct player {
     struct sequence *sequence;      /* the fault sequence being run; repairs are appended */
     char (*effect)[SIM_NAME_MAX];   /* collects the policy's command names; may be NULL */
     int n_effects;
-    char wrong[GROUP_TEXT_MAX]; /* describes a command that hit the wrong node or did harm, or "" */
-    enum explore_failure_kind wrong_kind;
-    int failed; /* target node of a failover that just failed, or GROUP_NOBODY */
+    char wrong[GROUP_TEXT_MAX]; /* describes a command that hit the wrong node, or "" */
+    int failed;                 /* target node of a failover that just failed, or GROUP_NOBODY */
     char failed_why[GROUP_TEXT_MAX]; /* error message of the last failed failover */
     sim_trace_fn *on_trace;          /* the simulator's original trace callback */
     void *on_trace_arg;
@@ -252,13 +261,8 @@ void player_run_sequence(struct player *player, struct sequence *sequence, struc
 /* Undoes all faults and boots all nodes. Adds the effective repairs to the fault sequence. */
 void player_repair_faults(struct player *player, struct verdict *verdict);
 
-/* ---- liveness.c, rest.c ---- */
+/* ---- rest.c ---- */
 
-/* Returns a node that could be started despite the current faults. Returns GROUP_NOBODY if there is
- * none, or if an operator has to decide first. */
-int liveness_find_startable_node(const struct player *player);
-/* Returns true if a start that takes `ms` is well within each resource's configured timeout. */
-bool liveness_start_fits_timeouts(const struct player *player, int64_t ms);
 /* Returns true if no operation or job is in progress, and all probes have settled. */
 bool player_has_settled(const struct player *player);
 
@@ -266,8 +270,6 @@ bool player_has_settled(const struct player *player);
 
 /* Returns true if an invariant is broken now, and describes it in `verdict`. */
 bool invariants_check(struct player *player, struct verdict *verdict);
-/* Fails the simulation because no node served, although the node `place` could have. */
-void invariants_report_outage(struct player *player, struct verdict *verdict, int place);
 /* If the time limit aborted a simulation with endless failovers, stores their description. */
 void invariants_record_livelock(const struct player *player);
 /* True if a simulation can end after its repairs: a node serves, or the group is blocked. */
@@ -278,10 +280,6 @@ int invariants_allowed_moves(const struct scenario_action *action);
 /* Returns a bit mask of the nodes that an action may affect: none, one or all. */
 unsigned invariants_affected_nodes(
     const struct player *player, const struct scenario_action *action);
-/* Returns true if, after this action, a node that Baton believes stopped may run the service. */
-bool invariants_may_start_unnoticed(const struct scenario_action *action);
-/* Returns true if the action, which is about to be injected, is no reason to stop the service. */
-bool invariants_is_harmless(const struct player *player, const struct scenario_action *action);
 /* Records that a failover to `node` was rolled back. The message `notice` ends with the reason. */
 void invariants_record_rollback(struct player *player, int node, const char *notice);
 /* Checks that a daemon's request stops or fences only the node that its failover step targets. */
@@ -315,8 +313,6 @@ void summary_describe_failure(
 
 /* ---- work_unit.c: the work that one worker does at a time ------------------------------------ */
 
-#define UNIT_SEEDS 8 /* random fault sequences in one work unit */
-
 struct leaf {
     int32_t at_ms, item; /* time and fault list index of the added fault; item -1: none */
     int32_t repaired_ms; /* when faults were repaired before the times in `point_ms`, or -1 */
@@ -327,7 +323,8 @@ struct unit_result {
     int n_leaves, n_keys;
     struct leaf *leaf; /* tried fault sequences that the search can extend by another fault */
     struct visited_entry *key;
-    int64_t pruned, points, waits;
+    int64_t pruned, points, waits, story_ms;
+    int prices[PROMISE_PRICES];
     bool failed, stopped, broken; /* broken: a run could not be executed; see `verdict` */
     uint64_t seed;
     struct verdict verdict;   /* description of the first failure found */

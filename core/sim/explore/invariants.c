@@ -4,7 +4,6 @@
 #include <string.h>
 
 #define UNSAFE_WAIT_MS 1000 /* delay before an unsafe start fails; a split brain may follow */
-#define SETTLED_MS     3000 /* after this time, the runtime has set the permit */
 #define ENDLESS_MOVES  100  /* more service moves than a simulation's faults can explain */
 
 static void fail_run(
@@ -19,6 +18,7 @@ static void fail_run(
 
     verdict->end = PLAY_FAILED;
     verdict->kind = kind;
+    verdict->clause = NULL;
     va_start(args, format);
     vsnprintf(verdict->text, sizeof verdict->text, format, args);
     va_end(args);
@@ -78,77 +78,19 @@ int invariants_allowed_moves(const struct scenario_action *action)
     return action->kind == SCENARIO_FAULT && action->fault.kind == SIM_LOSSY ? 4 : 2;
 }
 
-bool invariants_may_start_unnoticed(const struct scenario_action *action)
+/* Returns true if a start that takes `ms` is well within each resource's configured timeout. */
+static bool fits_timeouts(const struct player *player, int64_t ms)
 {
-    enum sim_fault_kind kind = action->fault.kind;
+    const struct group *group = run_get_group(player->run);
 
-    if (action->kind == SCENARIO_COMMAND) {
-        return action->command == GROUP_CMD_PAUSE;
-    }
-    return action->kind == SCENARIO_FAULT && (kind == SIM_BRING_UP || kind == SIM_RESTART_SERVICE ||
-                                              kind == SIM_RUN_OUTSIDE_UNIT || kind == SIM_REPLACE);
-}
+    for (int i = 0; group != NULL && i < group->rules.n_resources; i++) {
+        const struct group_resource_rules *r = &group->rules.resource[i];
 
-/* Returns true if a probe of the service, from the controller, passes on the active node. */
-static bool is_port_watched(const struct group *group)
-{
-    for (int i = 0; i < group->rules.n_probes; i++) {
-        if (group->rules.probe[i].own && group->rules.probe[i].answers &&
-            group->node[group->owner].health.probe[i].status == GROUP_OK) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool separates(const struct sim_fault *cut, int one, int other)
-{
-    if (cut->place == one) {
-        return cut->other == other;
-    }
-    return cut->place == other && cut->other == one;
-}
-
-/* Only the first fault of a settled group is judged: two harmless ones may look like a failure. */
-bool invariants_is_harmless(const struct player *player, const struct scenario_action *action)
-{
-    const struct sim *sim = run_get_sim(player->run);
-    const struct sim_fault *fault = &action->fault;
-    int owner = run_get_owner(player->run, NULL);
-    const struct group *group = owner >= 0 ? run_get_group(player->run) : NULL;
-
-    if (player->history.faults > 0 || group == NULL || group->owner != owner ||
-        group_is_busy(group) || sim->count.running != 1 ||
-        group->node[owner].health.ok != GROUP_YES ||
-        group->now_ms - group->node[owner].status.since_ms < SETTLED_MS) {
-        return false;
-    }
-    if (action->kind != SCENARIO_FAULT) {
-        return action->kind == SCENARIO_RELOAD || action->kind == SCENARIO_KILL;
-    }
-    switch (fault->kind) {
-    case SIM_RESTART_SERVICE:
-    case SIM_UPGRADE_SERVICE: /* An address leaves a required service that is down, by design. */
-        return liveness_start_fits_timeouts(player, fault->ms) &&
-               sim_is_restart_visible(sim, fault) &&
-               names_find(NAMES_OF(group->rules.resource, group->rules.n_resources), fault->what) >=
-                   0;
-    case SIM_HIDE_PORTS:
-        return true;
-    case SIM_REFUSE_LOGIN:
-        return sim->home == GROUP_NOBODY;
-    case SIM_BLOCK_LOGIN:
-        return sim->home == GROUP_NOBODY && is_port_watched(group);
-    case SIM_CUT: /* With a fence, a long cut from the controller costs a failover. */
-        if (group->rules.n_fences > 0 &&
-            separates(fault, sim->controller_place, SIM_NODE + owner)) {
+        if (!r->address && r->start_timeout_ms != 0 && r->start_timeout_ms < 2 * ms) {
             return false;
         }
-        return sim->home == GROUP_NOBODY && fault->other != SIM_SHARE && is_port_watched(group);
-    default: /* Any fault of a standby, except a second address, which takes clients away. */
-        return fault->place >= SIM_NODE && fault->place != SIM_NODE + owner &&
-               fault->other == SIM_NOWHERE && fault->kind != SIM_BRING_UP;
     }
+    return group != NULL;
 }
 
 unsigned invariants_affected_nodes(
@@ -158,7 +100,7 @@ unsigned invariants_affected_nodes(
 
     if (action->kind == SCENARIO_COMMAND ||
         (action->kind == SCENARIO_FAULT && fault->kind == SIM_SLOW_START &&
-         liveness_start_fits_timeouts(player, fault->ms))) {
+         fits_timeouts(player, fault->ms))) {
         return 0;
     }
     if (action->kind != SCENARIO_FAULT || fault->kind == SIM_BRING_UP ||
@@ -248,15 +190,20 @@ static bool is_wait_justified(const struct player *player)
     return group != NULL && may_await_operator(player, group);
 }
 
-void invariants_report_outage(struct player *player, struct verdict *verdict, int place)
+static bool detect_broken_promise(struct player *player, struct verdict *verdict)
 {
-    int64_t since = player->history.unserved_ms;
+    static const enum explore_failure_kind kinds[] = {
+        [PROMISE_NEVER_NONE] = EXPLORE_NOT_SERVED,
+        [PROMISE_NO_HARM] = EXPLORE_HARM,
+        [PROMISE_TRUTH] = EXPLORE_UNTRUE,
+    };
+    const struct promise_result *result = promise_get_result(run_get_promise(player->run));
 
-    fail_run(
-        player, verdict, EXPLORE_NOT_SERVED,
-        "nobody serves for %.3f s, from %.3f s on, though %s could have served all the time",
-        ms_to_seconds(run_now_ms(player->run) - since), ms_to_seconds(since),
-        run_get_sim(player->run)->node[place].name);
+    if (result->clause != NULL) {
+        fail_run(player, verdict, kinds[result->kind], "%s", result->text);
+        verdict->clause = result->clause;
+    }
+    return result->clause != NULL;
 }
 
 static bool detect_long_outage(struct player *player, struct verdict *verdict)
@@ -294,7 +241,7 @@ bool invariants_check(struct player *player, struct verdict *verdict)
         return true;
     }
     if (player->wrong[0] != '\0') {
-        fail_run(player, verdict, player->wrong_kind, "%s", player->wrong);
+        fail_run(player, verdict, EXPLORE_LOST_DATA, "%s", player->wrong);
         return true;
     }
     if (history->moves > history->moves_max) {
@@ -304,7 +251,7 @@ bool invariants_check(struct player *player, struct verdict *verdict)
             history->faults == 1 ? "" : "s", ms_to_seconds(run_now_ms(player->run)));
         return true;
     }
-    return detect_long_outage(player, verdict);
+    return detect_broken_promise(player, verdict) || detect_long_outage(player, verdict);
 }
 
 /* Stores the group's last failover or restart as the reason why a simulation never ended. */
@@ -438,21 +385,10 @@ void invariants_check_stop_target(struct player *player, const struct world_requ
         return;
     }
     node = find_stop_target(group, request, what);
-    bool is_planned =
-        group->intent.kind == GROUP_MOVE_FAILBACK || group->intent.kind == GROUP_MOVE_MANUAL;
-
-    if (node != GROUP_NOBODY && node == group->owner && player->history.harmless && !is_planned) {
-        player->wrong_kind = EXPLORE_HARM;
-        snprintf(
-            player->wrong, sizeof player->wrong,
-            "%s was done to %s at %.3f s, though the service had not failed", what,
-            group->node[node].name, ms_to_seconds(run_now_ms(player->run)));
-    }
     if (node == GROUP_NOBODY ||
         (group->operation.row != NULL && group->operation.step.node == node)) {
         return;
     }
-    player->wrong_kind = EXPLORE_LOST_DATA;
     snprintf(
         player->wrong, sizeof player->wrong,
         "%s was done to %s at %.3f s, though no step of a running move acts on that node", what,

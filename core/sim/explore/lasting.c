@@ -127,27 +127,9 @@ static bool is_final(const struct player *player)
     return !group_is_busy(g);
 }
 
-/* Returns a good node that is idle although Baton knows that the service is down, or GROUP_NOBODY.
- * An outage that none of the group's checks can see is not the policy's failure. */
-static int find_idle_good_node(const struct player *player)
-{
-    const struct group *g = run_get_group(player->run);
-    bool is_noticed = g != NULL && g->down_since_ms != GROUP_NEVER_MS;
-    bool is_down = is_noticed && !run_get_sim(player->run)->count.client;
-
-    if (!is_down || player->sequence->lasts != SEQUENCE_LASTS_ON_ONE) {
-        return GROUP_NOBODY;
-    }
-    int node = liveness_find_startable_node(player);
-
-    return node > 0 ? node : GROUP_NOBODY;
-}
-
 void lasting_run(struct player *player, struct verdict *verdict)
 {
-    int64_t served_ms = run_now_ms(player->run), failback_ms = FAILBACK_MIN_MS;
-    int64_t moved_ms = served_ms + player->bound_ms;
-    int idle = GROUP_NOBODY;
+    int64_t moved_ms = run_now_ms(player->run) + player->bound_ms, failback_ms = FAILBACK_MIN_MS;
 
     player->history.moves_max = lasting_allowed_moves(player, player->sequence);
     while (run_now_ms(player->run) < moved_ms + FAILBACKS * failback_ms) {
@@ -155,17 +137,9 @@ void lasting_run(struct player *player, struct verdict *verdict)
         if (verdict_ends_run(verdict)) {
             return;
         }
-        if (run_get_sim(player->run)->count.client) {
-            served_ms = run_now_ms(player->run);
-        }
         failback_ms = extend_failback_ms(player, failback_ms);
-        idle = find_idle_good_node(player);
-        if (idle == GROUP_NOBODY && is_final(player)) {
+        if (!promise_is_service_owed(run_get_promise(player->run)) && is_final(player)) {
             return;
         }
-    }
-    if (idle != GROUP_NOBODY && run_now_ms(player->run) - served_ms > player->bound_ms) {
-        player->history.unserved_ms = served_ms;
-        invariants_report_outage(player, verdict, idle);
     }
 }

@@ -1,9 +1,11 @@
 /* Executes one run: restores a checkpoint, injects faults, repairs them, and lets the run
  * settle. */
 #include "base/memory.h"
+#include "base/text.h"
 #include "internal.h"
 
 #include <assert.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -66,7 +68,7 @@ static enum baton_err create_initial_checkpoint(
     scenario->end_ms = SCENARIO_END_MAX_MS;
     setup.scenario = scenario;
     setup.seed = 1;
-    setup.quiet = true;
+    setup.quiet = setup.audited = true;
     setup.all_queries = false;
     memory_select_arena(player->region, REGION_SIZE);
     err = run_new(&setup, &player->run, error);
@@ -84,7 +86,6 @@ static enum baton_err create_initial_checkpoint(
                          .unserved_ms = sim->count.running > 0 ? -1 : 0,
                          .faults = start != SEQUENCE_ONE,
                          .moves_max = EXPLORE_MOVES_SPARE + (start != SEQUENCE_ONE ? 2 : 0),
-                         .by_hand = start == SEQUENCE_TWO,
                          .affected = start == SEQUENCE_TWO ? ~0u : 0,
                          .owner = GROUP_NOBODY};
     player_save_checkpoint(player, &player->start[start]);
@@ -181,6 +182,7 @@ static bool play_event(struct player *player, int64_t until_ms, struct verdict *
     if (err != BATON_OK) {
         verdict->end = err == BATON_LIMIT ? PLAY_FAILED : PLAY_ERROR;
         verdict->kind = EXPLORE_BROKEN;
+        verdict->clause = NULL;
         snprintf(verdict->text, sizeof verdict->text, "%.500s", error.text);
         if (player->sequence != NULL) {
             player->sequence->end_ms = run_now_ms(player->run);
@@ -196,6 +198,23 @@ void player_run_until(struct player *player, int64_t until_ms, struct verdict *v
     }
 }
 
+/* The fault list describes a stub by `name`, `node` and `down`. The run needs it in its scenario.
+ */
+static enum baton_err execute_action(
+    struct player *player, struct scenario_action action, struct baton_error *error)
+{
+    if (action.kind == SCENARIO_STUB) {
+        text_copy(player->stub_name[action.stub], sizeof player->stub_name[0], action.name);
+        player->scenario[SEQUENCE_ONE].stub[action.stub] = (struct sim_stub){
+            .kind = strcmp(action.name, FAULT_LIST_CHECK) == 0 ? SIM_STUB_CHECK : SIM_STUB_PROBE,
+            .node = action.node,
+            .match = player->stub_name[action.stub],
+            .code = action.down,
+        };
+    }
+    return run_execute_action(player->run, &action, error);
+}
+
 void player_inject_action(
     struct player *player, const struct scenario_action *action, bool repair,
     struct verdict *verdict)
@@ -206,16 +225,13 @@ void player_inject_action(
         verdict->end = PLAY_SKIPPED;
         return;
     }
-    player->history.harmless =
-        repair ? player->history.harmless : invariants_is_harmless(player, action);
     player->history.affected |= invariants_affected_nodes(player, action);
-    if (run_execute_action(player->run, action, &error) != BATON_OK) {
+    if (execute_action(player, *action, &error) != BATON_OK) {
         verdict->end = repair ? PLAY_ERROR : PLAY_SKIPPED;
         snprintf(verdict->text, sizeof verdict->text, "%.500s", error.text);
         return;
     }
     if (!repair) {
-        player->history.by_hand = player->history.by_hand || invariants_may_start_unnoticed(action);
         player->history.faults++;
         player->history.moves_max += invariants_allowed_moves(action);
         player->history.fault_ms = run_now_ms(player->run);
@@ -336,25 +352,13 @@ static bool run_until_settled(
     }
 }
 
-/* Waits while the faults last and no node serves. If a node could serve, the run fails unless the
- * service is back within the recovery bound. */
+/* Lets the faults last while the service is down and can be had, so that "never none" is judged. */
 static void require_recovery(struct player *player, struct verdict *verdict)
 {
-    struct history *history = &player->history;
-    int place = liveness_find_startable_node(player);
+    int64_t until_ms = run_now_ms(player->run) + player->bound_ms;
 
-    while (history->unserved_ms >= 0 && place != GROUP_NOBODY && !verdict_ends_run(verdict)) {
-        int64_t until_ms = history->unserved_ms + player->bound_ms;
-
-        if (run_now_ms(player->run) >= until_ms) {
-            if (liveness_find_startable_node(player) == place) {
-                invariants_report_outage(player, verdict, place);
-            }
-            return;
-        }
-        if (!play_event(player, until_ms, verdict) && run_now_ms(player->run) < until_ms) {
-            return;
-        }
+    while (promise_is_service_owed(run_get_promise(player->run)) &&
+           play_event(player, until_ms, verdict)) {
     }
 }
 
@@ -415,14 +419,9 @@ void player_run_to_end(struct player *player, bool keep_points, struct verdict *
     verdict->end = PLAY_WAITS;
 }
 
-void player_run_sequence(struct player *player, struct sequence *sequence, struct verdict *verdict)
+static void play_actions(struct player *player, struct sequence *sequence, struct verdict *verdict)
 {
-    int i;
-
-    memset(verdict, 0, sizeof *verdict);
-    player->sequence = sequence;
-    player_reset(player, sequence->start);
-    for (i = 0; i < sequence->n; i++) {
+    for (int i = 0; i < sequence->n; i++) {
         player_run_until(player, sequence->step[i].at_ms, verdict);
         if (verdict_ends_run(verdict)) {
             return;
@@ -435,6 +434,34 @@ void player_run_sequence(struct player *player, struct sequence *sequence, struc
             sequence_remove(sequence, i--);
         }
         verdict->end = PLAY_OK;
+    }
+}
+
+/* In a story, only the promises limit the moves, and say which of them may fail. */
+static void play_story(struct player *player, struct sequence *sequence, struct verdict *verdict)
+{
+    player->history.moves_max = INT_MAX / 2;
+    player->history.affected = ~0u;
+    run_check_reports(player->run, true);
+    play_actions(player, sequence, verdict);
+    if (!verdict_ends_run(verdict)) {
+        player_run_until(player, sequence->end_ms, verdict);
+    }
+    run_check_reports(player->run, false);
+}
+
+void player_run_sequence(struct player *player, struct sequence *sequence, struct verdict *verdict)
+{
+    memset(verdict, 0, sizeof *verdict);
+    player->sequence = sequence;
+    player_reset(player, sequence->start);
+    if (sequence->lasts == SEQUENCE_STORY) {
+        play_story(player, sequence, verdict);
+        return;
+    }
+    play_actions(player, sequence, verdict);
+    if (verdict_ends_run(verdict)) {
+        return;
     }
     if (sequence->lasts != SEQUENCE_REPAIRED) {
         lasting_run(player, verdict);

@@ -38,17 +38,24 @@ static void write_comment_line(FILE *out, const char *text)
 static void write_operator_command(
     FILE *out, const struct sim *sim, const struct scenario_action *action)
 {
-    bool confirms = action->command == GROUP_CMD_CONFIRM_STOPPED;
+    const char *node = action->node != GROUP_NOBODY ? sim->node[action->node].name : "";
 
-    if (confirms) {
-        write_lua_string(out, "confirm_stopped(", sim->node[action->node].name, ", { ");
-    } else {
-        fprintf(out, "%s { ", group_command_name(action->command));
+    switch (action->command) {
+    case GROUP_CMD_CONFIRM_STOPPED:
+        write_lua_string(out, "confirm_stopped ", node, "");
+        break;
+    case GROUP_CMD_MAINTENANCE:
+        write_lua_string(out, "maintenance ", node, "");
+        break;
+    case GROUP_CMD_MAINTAINED:
+        write_lua_string(out, "end_maintenance ", node, "");
+        break;
+    case GROUP_CMD_FAILOVER:
+        write_lua_string(out, "failover { to = ", node, " }");
+        break;
+    default:
+        fprintf(out, "%s()", group_command_name(action->command));
     }
-    if (action->command == GROUP_CMD_FAILOVER) {
-        write_lua_string(out, "to = ", sim->node[action->node].name, ", ");
-    }
-    write_lua_string(out, "reason = ", action->reason, confirms ? " })" : " }");
 }
 
 const char *scenario_writer_daemon_name(const struct sim *sim, int at)
@@ -85,13 +92,18 @@ static void write_action(FILE *out, const struct sim *sim, const struct scenario
         write_operator_command(out, sim, action);
         break;
     case SCENARIO_START:
+    case SCENARIO_ASSUME:
     case SCENARIO_ALERT: /* the explorer never injects these actions */
         break;
     case SCENARIO_RELOAD:
         fprintf(out, "reload { edit = \"%s\" }", scenario_edit[action->edit]);
         break;
-    case SCENARIO_STUB: /* The explorer makes neither. */
-    case SCENARIO_ASSUME:
+    case SCENARIO_STUB:
+        fprintf(
+            out, "%s_%s", action->down ? "fail" : "pass",
+            strcmp(action->name, FAULT_LIST_CHECK) == 0 ? "check" : "probe");
+        write_lua_string(out, "(", sim->node[action->node].name, ", ");
+        write_lua_string(out, "", action->name, ")");
         break;
     case SCENARIO_JOIN:
         write_lua_string(out, "", sim_host_name(sim, action->fault.place), "");
@@ -140,6 +152,10 @@ static void write_expectation(
 {
     char time[3][SCENARIO_TIME_MAX];
 
+    if (verdict->clause != NULL) {
+        fputs("  expect.never \"a broken promise\",\n", out);
+        return;
+    }
     switch (verdict->kind) {
     case EXPLORE_SPLIT_BRAIN:
         if (!has_manual_start(sequence)) {
@@ -162,7 +178,6 @@ static void write_expectation(
             sequence->lasts != SEQUENCE_REPAIRED ? lasting_allowed_moves(player, sequence)
                                                  : count_allowed_moves(sequence));
         break;
-    case EXPLORE_HARM:
     case EXPLORE_LOST_DATA:
         if (command_text != NULL) {
             scenario_format_seconds(sequence->end_ms, time[0]);
@@ -176,8 +191,7 @@ static void write_expectation(
     case EXPLORE_FAILED_MOVE:
         fputs("  expect.never \"a failed move\",\n", out);
         break;
-    case EXPLORE_FROZEN:
-    case EXPLORE_BROKEN:
+    default:
         fputs("  -- No expectation is needed: this error fails any simulation.\n", out);
         break;
     }
@@ -202,7 +216,8 @@ static char *format_scenario(
     }
     if (seed != 0) {
         fprintf(
-            out, "-- To repeat: baton explore … --seeds 1 --seed %llu\n", (unsigned long long)seed);
+            out, "-- To repeat: baton explore … --faults 0 --seeds 1 --seed %llu\n",
+            (unsigned long long)seed);
     }
     fprintf(out, "return scenario \"explored: %s\" {\n", explore_failure_name(verdict->kind));
     write_initial_state(out, sim, sequence->start);
@@ -293,7 +308,7 @@ char *scenario_writer_format(
 
     player_reset(player, SEQUENCE_ONE);
     text = format_scenario(player, sequence, verdict, seed, NULL);
-    if (verdict->kind == EXPLORE_LOST_DATA || verdict->kind == EXPLORE_HARM) {
+    if (verdict->kind == EXPLORE_LOST_DATA) {
         command_text = find_misdirected_stop(player, text, sequence->end_ms);
         free(text);
         text = format_scenario(player, sequence, verdict, seed, command_text);

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 
 #define TRIES_MAX 600
+#define LATER_MS  120000 /* a shorter story may fail this much later */
+#define GAP_MS    60000
 
 struct shrinking {
     struct player *player;
@@ -40,9 +42,11 @@ static bool try_sequence(struct shrinking *s)
     if (s->verdict->kind == EXPLORE_NOT_SERVED || s->verdict->kind == EXPLORE_LIVELOCK) {
         remove_final_repairs(&s->played);
     }
+    s->played.end_ms += LATER_MS;
     player_run_sequence(s->player, &s->played, &verdict);
     s->cut = verdict.end == PLAY_ABORTED;
-    if (verdict.end != PLAY_FAILED || verdict.kind != s->verdict->kind) {
+    if (verdict.end != PLAY_FAILED || verdict.kind != s->verdict->kind ||
+        verdict.clause != s->verdict->clause) {
         return false;
     }
     *s->sequence = s->played; /* the simulation may have dropped actions or added repairs */
@@ -82,6 +86,39 @@ static bool try_removing_faults(struct shrinking *s)
     return any;
 }
 
+static void try_removing_episodes(struct shrinking *s)
+{
+    for (int episode = 1; episode <= SEQUENCE_ACTIONS_MAX; episode++) {
+        s->trial = *s->sequence;
+        for (int i = s->trial.n - 1; i >= 0; i--) {
+            if (s->trial.step[i].episode == episode) {
+                sequence_remove(&s->trial, i);
+            }
+        }
+        if (s->trial.n < s->sequence->n && try_sequence(s)) {
+            remove_late_faults(s->sequence);
+        }
+    }
+}
+
+/* Shortens the long pauses of a story by whole minutes, which keeps the phase of the probes. */
+static void try_closing_gaps(struct shrinking *s)
+{
+    for (int first = 0; first < s->sequence->n; first++) {
+        int64_t before_ms = first > 0 ? s->sequence->step[first - 1].at_ms : 0;
+        int64_t by_ms = ((s->sequence->step[first].at_ms - before_ms) / GAP_MS - 1) * GAP_MS;
+
+        if (by_ms > 0) {
+            s->trial = *s->sequence;
+            for (int i = first; i < s->trial.n; i++) {
+                s->trial.step[i].at_ms -= by_ms;
+            }
+            s->trial.end_ms -= by_ms;
+            try_sequence(s);
+        }
+    }
+}
+
 /* Tries the fault sequence with action `index` moved to `at_ms`, without changing their order. */
 static bool try_moving_fault(struct shrinking *s, int index, int64_t at_ms)
 {
@@ -102,7 +139,7 @@ static bool try_moving_fault(struct shrinking *s, int index, int64_t at_ms)
 
 static void round_fault_times(struct shrinking *s)
 {
-    static const int64_t grains[] = {10000, 5000, 1000, 500, 100};
+    static const int64_t grains[] = {10000, 1000, 100};
     size_t g;
     int i;
 
@@ -151,10 +188,18 @@ bool shrink_sequence(struct player *player, struct sequence *sequence, struct ve
     remove_late_faults(sequence);
     s->trial = *sequence;
     if (try_sequence(s)) { /* rerun the original sequence, now with its repairs */
+        if (sequence->lasts == SEQUENCE_STORY) {
+            try_removing_episodes(s);
+            try_closing_gaps(s);
+        }
         while (try_removing_faults(s) && s->tries < TRIES_MAX) {
             remove_late_faults(sequence);
         }
-        try_shifting_faults(s);
+        if (sequence->lasts == SEQUENCE_STORY) {
+            try_closing_gaps(s);
+        } else {
+            try_shifting_faults(s);
+        }
         round_fault_times(s);
         remove_late_faults(sequence);
     }

@@ -7,8 +7,12 @@
 static void describe_command(
     struct text_buffer *out, const struct sim *sim, const struct scenario_action *action)
 {
+    if (action->command == GROUP_CMD_MAINTAINED) {
+        text_append(out, "the maintenance of %s ends", sim->node[action->node].name);
+        return;
+    }
     text_append(out, "an operator runs baton %s", group_command_name(action->command));
-    if (action->command == GROUP_CMD_CONFIRM_STOPPED) {
+    if (action->command == GROUP_CMD_CONFIRM_STOPPED || action->command == GROUP_CMD_MAINTENANCE) {
         text_append(out, " for %s", sim->node[action->node].name);
     } else if (action->command == GROUP_CMD_FAILOVER) {
         text_append(out, " --to %s", sim->node[action->node].name);
@@ -20,13 +24,19 @@ static void describe_action(
 {
     char text[GROUP_TEXT_MAX];
 
-    if (action->edit != SCENARIO_EDIT_NONE) {
+    if (action->edit == SCENARIO_EDIT_ADD) {
+        text_append(out, "%s is added to the resources and ", SCENARIO_ADDED);
+    } else if (action->edit != SCENARIO_EDIT_NONE) {
         text_append(out, "the %s of the resources are changed and ", scenario_edit[action->edit]);
     }
     if (action->kind == SCENARIO_JOIN) {
         text_append(
             out, "a second service group also runs on node %s",
             sim_host_name(sim, action->fault.place));
+    } else if (action->kind == SCENARIO_STUB) {
+        text_append(
+            out, "\"%s\" %s on %s", action->name, action->down ? "fails" : "passes",
+            sim->node[action->node].name);
     } else if (action->kind == SCENARIO_RELOAD) {
         text_append(out, "batond reloads");
     } else if (action->kind == SCENARIO_FAULT) {

@@ -1,4 +1,4 @@
-/* Runs one work unit: all one-fault extensions of a fault sequence, or some random sequences. */
+/* Runs one work unit: all one-fault extensions of a fault sequence, or a story. */
 #include "internal.h"
 
 #include <stdlib.h>
@@ -252,28 +252,25 @@ static void run_baseline(
     }
 }
 
-static void run_random_sequences(
+static void run_story(
     struct worker_state *state, int64_t unit, struct sequence *sequence, struct unit_result *result)
 {
     const struct explore_setup *setup = state->work->setup;
-    int64_t i = unit * UNIT_SEEDS;
     struct verdict verdict;
 
-    for (; i < (unit + 1) * UNIT_SEEDS && i < setup->seeds; i++) {
-        result->seed = setup->first_seed + (uint64_t)i;
-        atomic_store_explicit(&state->trial->seed, (long long)result->seed, memory_order_relaxed);
-        if (time_limit_is_reached(state->work->limit)) {
-            result->stopped = true;
-            return;
-        }
-        sequence_generate(state->work->fault_list, result->seed, sequence);
-        if (setup->run.site->n_nodes == 1 && sequence->start == SEQUENCE_TWO) {
-            sequence->start = SEQUENCE_ONE;
-        }
-        player_run_sequence(&state->player, sequence, &verdict);
-        if (!record_run_result(state, &verdict, sequence, result)) {
-            return;
-        }
+    result->seed = setup->first_seed + (uint64_t)unit;
+    atomic_store_explicit(&state->trial->seed, (long long)result->seed, memory_order_relaxed);
+    if (time_limit_is_reached(state->work->limit)) {
+        result->stopped = true;
+        return;
+    }
+    story_generate(state->work->fault_list, setup->run.site, result->seed, sequence);
+    player_run_sequence(&state->player, sequence, &verdict);
+    if (record_run_result(state, &verdict, sequence, result)) {
+        result->story_ms = sequence->end_ms;
+        memcpy(
+            result->prices, promise_get_result(run_get_promise(state->player.run))->prices,
+            sizeof result->prices);
     }
 }
 
@@ -305,7 +302,7 @@ void work_unit_run(struct worker_state *state, int64_t unit, struct unit_result 
     if (work->lasting) {
         run_lasting_fault(state, unit, sequence, result);
     } else if (work->prefix == NULL) {
-        run_random_sequences(state, unit, sequence, result);
+        run_story(state, unit, sequence, result);
     } else if (work->bare) {
         run_baseline(state, &work->prefix[unit], sequence, result);
     } else {

@@ -103,6 +103,9 @@ static void run_worker(struct worker_pool *worker_pool, int number, int wake_fd,
                 break;
             }
             work_unit_run(state, unit, &result);
+            if (result.failed) { /* All earlier units have begun, and no later one counts. */
+                atomic_store(&worker_pool->shared->next, work->n_units);
+            }
             send_result(result_fd, unit, &result);
             work_unit_result_fini(&result);
         }

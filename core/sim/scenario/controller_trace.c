@@ -201,6 +201,7 @@ void controller_trace_on_record(
     default:
         break;
     }
+    audit_note_record(run, controller, record);
     if (run->setup.on_record != NULL) {
         run->setup.on_record(run->setup.record_arg, controller, record);
     }

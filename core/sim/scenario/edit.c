@@ -62,7 +62,10 @@ void edit_apply(struct run *run, const struct scenario_action *action)
         apply_settings(run, action->settings);
         trace_add_entry(run, &entry, "operator: changes settings in the configuration");
     }
-    if (action->edit != SCENARIO_EDIT_NONE) {
+    if (action->edit == SCENARIO_EDIT_ADD) {
+        run->site.added = SCENARIO_ADDED;
+        trace_add_entry(run, &entry, "operator: adds %s to the resources", SCENARIO_ADDED);
+    } else if (action->edit != SCENARIO_EDIT_NONE) {
         run->site.edits++;
         run->site.renames += action->edit == SCENARIO_EDIT_NAMES;
         sim_mark_config_edited(run->sim);
@@ -110,6 +113,8 @@ static enum baton_err reload_daemon(struct run_instance *instance, struct baton_
             run, line, GROUP_FAIL, "%s refuses the reload: %.600s", who, refused.text);
         policy_free(policy);
         instance->site = before;
+    } else {
+        audit_set_policy(run, policy);
     }
     return BATON_OK;
 }

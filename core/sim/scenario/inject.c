@@ -301,6 +301,34 @@ static void deliver_alert(struct run *run, const struct scenario_action *action)
         text, controller_alert_result_name(answer.end), answer.text);
 }
 
+/* Starts the readiness checks, which run only in a scenario that names one. */
+static enum baton_err enable_check(
+    struct run *run, const struct sim_stub *stub, struct baton_error *error)
+{
+    struct controller *controller = run_get_controller(run);
+    char names[BATON_ERROR_TEXT_MAX / 2] = "";
+
+    run->sim->models_checks = true;
+    if (controller == NULL) {
+        return BATON_OK;
+    }
+    controller_set_readiness_period(controller, PROMISE_CHECK_MS);
+    for (int i = 0; i < readiness_count(controller_readiness(controller)); i++) {
+        const struct readiness_item *item = readiness_get_item(controller_readiness(controller), i);
+
+        if (item->node != stub->node) {
+            continue;
+        }
+        if (strcmp(item->name, stub->match) == 0) {
+            return BATON_OK;
+        }
+        names_append(names, sizeof names, item->name);
+    }
+    return baton_fail(
+        error, BATON_INVALID, "there is no readiness check '%s'; there are: %s", stub->match,
+        names);
+}
+
 static enum baton_err add_stub(
     struct run *run, const struct sim_stub *stub, struct baton_error *error)
 {
@@ -322,14 +350,17 @@ static enum baton_err add_stub(
     if (stub->kind == SIM_STUB_HOOK && sim_check_hook(run->sim, stub->match, error) != BATON_OK) {
         return BATON_INVALID;
     }
-    run->sim->stub[run->sim->n_stubs++] = stub;
+    if (stub->kind == SIM_STUB_CHECK && enable_check(run, stub, error) != BATON_OK) {
+        return BATON_INVALID;
+    }
+    sim_add_stub(run->sim, stub);
     if (stub->kind == SIM_STUB_HOOK) {
         trace_add_entry(
             run, &entry, "%s %s from now on", stub->match, stub->code == 0 ? "succeeds" : "fails");
-    } else if (stub->kind == SIM_STUB_PROBE) {
+    } else if (stub->kind == SIM_STUB_PROBE || stub->kind == SIM_STUB_CHECK) {
         trace_add_entry(
-            run, &entry, "the probe %s %s on %s", stub->match, stub->code == 0 ? "passes" : "fails",
-            host);
+            run, &entry, "the %s %s %s on %s", stub->kind == SIM_STUB_PROBE ? "probe" : "check",
+            stub->match, stub->code == 0 ? "passes" : "fails", host);
     } else {
         trace_add_entry(
             run, &entry, "on %s, %s answers with code %d: %.*s", host, stub->match, stub->code,
@@ -375,6 +406,7 @@ enum baton_err run_execute_action(
     enum baton_err err = BATON_OK;
 
     expectation_reset_restarts(run);
+    audit_note_action(run);
     if (action->second) {
         return second_group_run_action(run, action, error);
     }
@@ -408,5 +440,6 @@ enum baton_err run_execute_action(
         break;
     }
     run_update_snapshot(run);
+    audit_update(run);
     return err == BATON_OK ? second_group_sync(run, action, error) : err;
 }

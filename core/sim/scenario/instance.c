@@ -143,7 +143,7 @@ enum baton_err instance_load_policy(
     }
     if (!run->resources_declared) {
         build_declare_resources(run, *policy);
-    } else if (run->settings != NULL || run->setup.edited != NULL) {
+    } else if (run->settings != NULL || run->site.added != NULL || run->setup.edited != NULL) {
         edit_declare_resources(run, policy_definition(*policy));
     }
     return BATON_OK;
@@ -168,6 +168,8 @@ enum baton_err instance_create_controller(
     }
     setup.held = instance->run->sim->now_ms < instance->run->scenario->present_ms;
     setup.fencing_tokens = true;
+    setup.ready_every_ms = instance->run->sim->models_checks ? PROMISE_CHECK_MS : 0;
+    audit_set_policy(instance->run, setup.policy);
     instance->controller = controller_new(&setup);
     return BATON_OK;
 }

@@ -14,6 +14,7 @@
  *   request_trace.c     adds requests to the timeline
  *   command_text.c      formats a request as a command line
  *   expectation.c       checks the expectations during the run
+ *   audit.c             feeds the checks of the promises
  *   settle.c            runs until nothing more is to be expected
  *   stall.c             explains why no failover happens during an outage
  *   verdict.c           formats the result of each expectation
@@ -150,6 +151,13 @@ struct run_instance {         /* a simulated daemon */
     bool home_down;                /* the daemon is down because its machine is off */
 };
 
+struct audit {
+    struct promise *promise; /* NULL: the run is not checked against the promises */
+    void *reports;           /* state of setup.reporter; NULL: the truth is not checked */
+    bool has_news;
+    int64_t news_ms, observed_ms, reported_ms;
+};
+
 struct run {
     struct run_setup setup;
     const struct scenario *scenario;
@@ -196,6 +204,7 @@ struct run {
     struct run_point *point;
     struct livelock livelock;
     struct stall stall;
+    struct audit audit;
     struct run_statistics statistics;
     struct baton_error failed; /* error from a callback that can't return one */
 };
@@ -321,6 +330,16 @@ void expectation_count_owner_change(struct run *run);
 /* expectation.c: detection of endless automatic restarts */
 void expectation_reset_restarts(struct run *run); /* call after each scenario action */
 void expectation_count_restart(struct run *run, const struct group *group);
+
+/* audit.c */
+void audit_init(struct run *run);
+void audit_fini(struct run *run);
+void audit_set_policy(struct run *run, const struct policy *policy);
+void audit_note_action(struct run *run);
+void audit_note_trace(struct run *run, const struct sim_trace *trace);
+void audit_note_record(
+    struct run *run, const struct controller *controller, const struct group_record *record);
+void audit_update(struct run *run); /* call after each event */
 
 /* stall.c */
 void stall_explain(struct run *run);

@@ -319,15 +319,20 @@ end
 
 -- ---- Answers for a policy's own probes ----------------------------------------------------
 
-local PROBE, COMMAND, URL, HOOK = 0, 1, 2, 3
+local PROBE, COMMAND, URL, HOOK, CHECK = 0, 1, 2, 3, 4
 
-for fn, code in pairs { pass_probe = 0, fail_probe = 1 } do
+local function define_result(fn, kind, what, code)
     api[fn] = function(...)
         local node, name = check_args(fn, 2, 2, ...)
-        return new_action("stub", { answer = { kind = PROBE, node = parse_node(node, fn), code = code, out = "",
-            match = check_string(name, fn, "a probe", host.name_size) } })
+        return new_action("stub", { answer = { kind = kind, node = parse_node(node, fn), code = code, out = "",
+            match = check_string(name, fn, what, host.name_size) } })
     end
 end
+
+define_result("pass_probe", PROBE, "a probe", 0)
+define_result("fail_probe", PROBE, "a probe", 1)
+define_result("pass_check", CHECK, "a readiness check", 0)
+define_result("fail_check", CHECK, "a readiness check", 1)
 
 local function new_hook_answer(fn, code, name, output)
     return new_action("stub", { answer = { kind = HOOK, node = NOBODY, code = code,
@@ -372,7 +377,7 @@ local function parse_daemon_args(fn, most, ...)
     return host.shared and CONTROLLER or NOBODY, (check_args(fn, 0, most, ...))
 end
 
-local EDITS = { "commands", "names" }
+local EDITS = { "commands", "names", "add" }
 
 -- Adds the options for a configuration edit, `edit` and `set`, to the fields of a scenario action.
 local function add_edit_options(fields, given, fn)

@@ -159,7 +159,7 @@ static void push_fault_definition(lua_State *L, const struct sim_fault_definitio
     STORE(lua_pushnumber, "least", row->least);
     STORE(lua_pushnumber, "most", row->most);
     STORE(lua_pushboolean, "of_store", sim_fault_affects_etcd(row->kind));
-    STORE(lua_pushboolean, "of_controller", row->kind == SIM_HANG || row->kind == SIM_RECOVER);
+    STORE(lua_pushboolean, "of_controller", sim_fault_takes_controller(row->kind));
 }
 
 /* Pushes the table of limits, names and callbacks that language.lua needs. [-0, +1] */

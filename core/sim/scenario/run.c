@@ -151,6 +151,7 @@ enum baton_err run_new(const struct run_setup *setup, struct run **out, struct b
     run->scenario = setup->scenario;
     init_run(run);
     build_world(run);
+    audit_init(run);
     instance_init_all(run);
     run->snapshot.n_nodes = run->site.n_nodes;
     run->serves_stale = true;
@@ -174,6 +175,7 @@ void run_free(struct run *run)
     run->sim->on_trace = NULL;
     instance_fini_all(run);
     request_trace_drop_unfinished(run, -1);
+    audit_fini(run);
     sim_free(run->sim);
     timeline_free(&run->timeline);
     memory_free(run->param);
@@ -248,6 +250,7 @@ enum baton_err run_next_event(
         }
         run_update_snapshot(run);
         stall_explain(run);
+        audit_update(run);
         /* A watcher, a fence or a shutdown can switch a machine off without a scenario action. */
         err = instance_sync_power(run, error);
         err = err == BATON_OK ? second_group_sync(run, NULL, error) : err;

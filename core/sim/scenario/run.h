@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "engine/controller/controller.h"
+#include "sim/promise/promise.h"
 #include "sim/scenario/scenario.h"
 #include "sim/world/sim.h"
 
@@ -73,6 +74,18 @@ struct run_store {
     int on_node[GROUP_NODES_MAX]; /* number of etcd members on each node */
 };
 
+/* Produces batond's headline, messages and history, whose code is above the simulator. */
+struct run_reporter {
+    void *(*open)(void);
+    void (*add_record)(
+        void *state, const struct controller *controller, struct world *world,
+        const struct group_record *record);
+    /* Call every few seconds. `is_quiet` allows to repeat the last headline. */
+    struct promise_report (*read)(
+        void *state, const struct controller *controller, struct world *world, bool is_quiet);
+    void (*close)(void *state);
+};
+
 struct run_setup {
     const char *group;
     const struct site *site;     /* the group's configuration; must outlive the run */
@@ -92,6 +105,8 @@ struct run_setup {
     /* The edited configuration, whose site, hooks and policy a reload loads; or NULL. Its nodes and
      * floating addresses must be the same. */
     const struct run_setup *edited;
+    const struct run_reporter *reporter; /* may be NULL */
+    bool audited;     /* check the promises even if the scenario does not expect that */
     bool quiet;       /* keep no timeline, only states and counters (for the explorer) */
     bool unchecked;   /* nodes execute even expired commands; to test the explorer */
     bool all_queries; /* show all read-only commands, even with unchanged results */
@@ -179,6 +194,12 @@ struct run_statistics run_get_statistics(struct run *run);
  * relative to now) and pending requests. Runs with equal hashes behave alike, unless the policy
  * keeps state of its own. */
 uint64_t run_hash_state(const struct run *run);
+
+/* Returns the checks of the promises, or NULL if the run is not checked. */
+const struct promise *run_get_promise(const struct run *run);
+
+/* Begins or ends the checks of the truth. Their state is not part of a checkpoint of the memory. */
+void run_check_reports(struct run *run, bool on);
 
 /* Returns the first error that a function of the policy has had in this run, or NULL. */
 const char *run_policy_error(const struct run *run);

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-const char *const scenario_edit[] = {"", "commands", "names"};
+const char *const scenario_edit[] = {"", "commands", "names", "add"};
 
 const char *const scenario_never[SCENARIO_NEVERS] = {
     [SCENARIO_NEVER_SPLIT_BRAIN] = "two nodes serve",
@@ -18,6 +18,7 @@ const char *const scenario_never[SCENARIO_NEVERS] = {
     [SCENARIO_NEVER_FENCE] = "a fence",
     [SCENARIO_NEVER_BLOCKED] = "a block",
     [SCENARIO_NEVER_COMMAND] = "a command",
+    [SCENARIO_NEVER_PROMISE] = "a broken promise",
 };
 
 void scenario_free(struct scenario *scenario)

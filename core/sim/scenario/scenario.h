@@ -54,8 +54,10 @@ enum scenario_edit { /* what a configuration edit changes in all resources excep
     SCENARIO_EDIT_NONE = 0,
     SCENARIO_EDIT_COMMANDS,
     SCENARIO_EDIT_NAMES, /* the edit changes the resources' names and commands */
+    SCENARIO_EDIT_ADD,   /* it changes none, and appends the service SCENARIO_ADDED */
 };
-extern const char *const scenario_edit[SCENARIO_EDIT_NAMES + 1];
+extern const char *const scenario_edit[SCENARIO_EDIT_ADD + 1];
+#define SCENARIO_ADDED "added.service"
 
 struct scenario_action {
     enum scenario_action_kind kind;
@@ -126,8 +128,9 @@ enum scenario_never {
     SCENARIO_NEVER_FENCE,
     SCENARIO_NEVER_BLOCKED,
     SCENARIO_NEVER_COMMAND, /* a command that changes state */
+    SCENARIO_NEVER_PROMISE, /* a check of sim/promise fails */
 };
-#define SCENARIO_NEVERS 9
+#define SCENARIO_NEVERS 10
 extern const char *const scenario_never[SCENARIO_NEVERS]; /* "two nodes serve" … */
 
 #define SCENARIO_BLOCKED_ANY (-1) /* expect.blocked "any": blocked for whatever reason */

@@ -322,6 +322,7 @@ void trace_on_event(void *arg, const struct sim_trace *trace)
 {
     struct run *run = arg;
 
+    audit_note_trace(run, trace);
     switch (trace->kind) {
     case SIM_TRACE_LOG:
         trace_log_line(run, trace);

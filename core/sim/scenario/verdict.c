@@ -18,6 +18,7 @@ static const char *const never_descriptions[SCENARIO_NEVERS] = {
     [SCENARIO_NEVER_FENCE] = "no fence",
     [SCENARIO_NEVER_BLOCKED] = "no block",
     [SCENARIO_NEVER_COMMAND] = "no command that changes anything on a node",
+    [SCENARIO_NEVER_PROMISE] = "no broken promise",
 };
 
 static void append_text(char *text, const char *format, ...) __attribute__((format(printf, 2, 3)));
@@ -241,6 +242,10 @@ static bool check_expectation(
     case SCENARIO_EXPECT_MOVES:
         return check_owner_changes(run, expect, why);
     case SCENARIO_EXPECT_NEVER:
+        if (expect->never == SCENARIO_NEVER_PROMISE) {
+            append_text(why, "%s", promise_get_result(run->audit.promise)->text);
+            return promise_get_result(run->audit.promise)->clause == NULL;
+        }
         if (run->first_ms[expect->never] >= 0) {
             append_text(
                 why, "the first occurred at %s",

@@ -1,5 +1,6 @@
 /* Determines which nodes serve, and accumulates the durations of outages and split brains. */
 #include "internal.h"
+#include "sim/world/ability.h"
 
 #include <string.h>
 
@@ -95,7 +96,7 @@ static bool can_answer_client(const struct sim *sim, int node)
 
     for (i = 0; i < at->n_resources; i++) {
         if (sim_is_service_resource(at->resource[i].name) &&
-            (at->resource[i].hung || at->resource[i].broken ||
+            (at->resource[i].hung || sim_has_errors(&at->resource[i]) ||
              replica_is_suspended(sim, &at->resource[i]))) {
             return false;
         }
@@ -198,6 +199,19 @@ void availability_extend_grace(struct sim *sim, const struct sim_instance *insta
     }
 }
 
+/* True if a person has started all that runs on the node, where no status check can get. */
+static bool is_hidden_start(const struct sim *sim, int node)
+{
+    for (int i = 0; i < sim->node[node].n_resources; i++) {
+        const struct sim_resource *r = &sim->node[node].resource[i];
+
+        if (r->up && model_is_resource_movable(sim, r->name) && r->manual != SIM_MANUAL_UNSEEN) {
+            return false;
+        }
+    }
+    return !ability_assess(sim, node).is_reachable;
+}
+
 /* True if Baton is to blame when a node begins to serve for the reason `late` while the node
  * `early` already serves. Baton is not to blame if `early` was started by a person, or served at
  * the start, too recently for the daemon to notice. */
@@ -207,7 +221,7 @@ static bool is_baton_to_blame(const struct sim *sim, enum serve_cause late, int 
         return false;
     }
     if (late == SERVE_BY_COMMAND) {
-        return availability_unnoticed_ms(sim, early) < 0;
+        return availability_unnoticed_ms(sim, early) < 0 && !is_hidden_start(sim, early);
     }
     /* Baton is also to blame if a fault revives a resource that Baton has failed to stop. */
     return late == SERVE_BY_FAULT && sim->inside->cause[early] == SERVE_BY_COMMAND;

@@ -374,7 +374,7 @@ static bool is_resource_working(struct sim *sim, int node, const char *name)
         const struct sim_resource *resource = &at->resource[i];
 
         yes = yes && !(model_resource_matches(name, resource->name) &&
-                       (resource->hung || resource->broken));
+                       (resource->hung || sim_has_errors(resource)));
     }
     return yes;
 }

@@ -32,6 +32,11 @@ static int64_t sim_world_now_ms(struct world *world)
     return get_instance(world)->sim->now_ms;
 }
 
+static enum group_outcome sim_world_check_stub(struct world *world, int node, const char *check)
+{
+    return stub_find_check(get_instance(world)->sim, node, check);
+}
+
 static enum group_outcome sim_world_probe_stub(struct world *world, int node, const char *probe)
 {
     return stub_find_probe(get_instance(world)->sim, node, probe);
@@ -179,6 +184,7 @@ static void sim_world_log(struct world *world, const struct world_log *line)
 
 static const struct world_ops instance_ops = {
     .now_ms = sim_world_now_ms,
+    .check_stub = sim_world_check_stub,
     .probe_stub = sim_world_probe_stub,
     .wall_ms = sim_world_wall_ms,
     .random = sim_world_random,

@@ -6,6 +6,7 @@
  *   model.c          places, links, nodes and their resources
  *   edit_model.c     the effect of a configuration edit on the resources
  *   availability.c   which nodes serve; outage and split brain counters
+ *   ability.c        what a node could do, for the checks of the promises
  *   sim_request.c    starts a request and routes it to its target
  *   ports.c          maps a node's ports to its services
  *   sim_response.c   delivers requests and builds their results
@@ -19,7 +20,7 @@
  *   fingerprint.c    the node's fingerprint, for the status cache
  *   exclusion.c      the invariant that each start is checked against
  *   store.c          the lease store: keys, values, leases and a watch
- *   digest.c         a hash of the state; store_digest.c adds etcd and the fencing tokens
+ *   digest/          a hash of the state, with etcd and the fencing tokens
  *   fault/           the table of faults; validating, applying and formatting a fault */
 #ifndef BATON_SIM_WORLD_INTERNAL_H
 #define BATON_SIM_WORLD_INTERNAL_H
@@ -391,6 +392,8 @@ uint64_t watcher_hash(uint64_t hash, const struct sim *sim, int node);
 
 /* Returns the status script of a kind of resource, such as "unit". */
 enum sim_script report_find_script(const char *kind);
+/* True if the resource's reports tell a restart or an upgrade from a crash. */
+bool report_shows_jobs(const struct sim_resource *resource);
 /* Appends the resource's status line, without a newline. */
 void report_append(
     struct text_buffer *out, const struct sim *sim, int node, const struct sim_resource *resource);
@@ -566,6 +569,7 @@ void stub_attach(const struct sim *sim, struct event *event, const struct world_
 /* Replaces the result with that answer, unless the host did not respond. */
 void stub_apply(
     const struct event *event, struct world_result *result, char detail[GROUP_TEXT_MAX]);
+enum group_outcome stub_find_check(const struct sim *sim, int node, const char *check);
 enum group_outcome stub_find_probe(const struct sim *sim, int node, const char *probe);
 
 #endif

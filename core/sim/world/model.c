@@ -263,6 +263,7 @@ void model_set_resource_state(struct sim *sim, int node, struct sim_resource *re
 
     resource->up = up;
     resource->hung = up && resource->jammed;
+    resource->missed_backend = up && resource->lacks_backend;
     resource->crashed = false;
     resource->job = SIM_JOB_NONE;
     resource->ending = SIM_ENDING_NONE;

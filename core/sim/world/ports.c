@@ -121,10 +121,10 @@ bool ports_is_service_broken(const struct sim *sim, int node, int port, bool *sl
     for (i = 0; i < at->n_resources; i++) {
         const struct sim_resource *resource = &at->resource[i];
 
-        if ((resource->slow || resource->broken) && sim_is_service_resource(resource->name) &&
-            serves_port(sim, at, resource->name, port)) {
+        if ((resource->slow || sim_has_errors(resource)) &&
+            sim_is_service_resource(resource->name) && serves_port(sim, at, resource->name, port)) {
             *slow |= resource->slow;
-            broken |= resource->broken;
+            broken |= sim_has_errors(resource);
         }
     }
     return broken;

@@ -33,21 +33,10 @@ enum sim_script report_find_script(const char *kind)
     return (enum sim_script)script;
 }
 
-static bool has_service_manager(const struct sim_resource *resource)
+bool report_shows_jobs(const struct sim_resource *resource)
 {
     return resource->script == SIM_SCRIPT_UNIT || resource->script == SIM_SCRIPT_CONTAINER ||
            resource->script == SIM_SCRIPT_WINDOWS;
-}
-
-bool sim_is_restart_visible(const struct sim *sim, const struct sim_fault *fault)
-{
-    const struct sim_node *at = &sim->node[fault->place - SIM_NODE];
-    char name[SIM_NAME_MAX];
-    int i;
-
-    fault_resolve_resource(sim, fault, name);
-    i = names_find(NAMES_OF(at->resource, at->n_resources), name);
-    return i >= 0 && has_service_manager(&at->resource[i]);
 }
 
 bool report_shows_ending(const struct sim *sim, int node, const struct sim_resource *resource)
@@ -192,7 +181,7 @@ void report_append(
     }
     text_append(out, "%s", report.state);
     append_flag(out, "job", report.job);
-    if (has_service_manager(resource)) {
+    if (report_shows_jobs(resource)) {
         append_manager_fields(out, sim, node, resource, &report);
     } else if (resource->script == SIM_SCRIPT_OCF && !report.job) {
         append_agent_fields(out, &sim->node[node], resource, &report);

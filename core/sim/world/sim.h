@@ -54,6 +54,11 @@
 #define SIM_CLIENT_TIMEOUT_MS 10000
 #define SIM_CLIENT_LOSS_MAX   0.5
 
+static inline int64_t sim_max_ms(int64_t a_ms, int64_t b_ms)
+{
+    return a_ms > b_ms ? a_ms : b_ms;
+}
+
 /* ---- Places and links ------------------------------------------------------------------ */
 
 enum sim_place {
@@ -92,6 +97,9 @@ enum sim_fault_kind {
     SIM_OCCUPY_PORTS,   /* another program takes the ports of stopped services */
     SIM_LOCK_PACKAGES,  /* a package manager holds its lock, and touches no service */
     SIM_RECOVER,        /* a node boots or resumes; its disk and login work again */
+    SIM_UNPLUG,         /* all links of a node or the controller are cut */
+    SIM_PLUG_IN,
+    SIM_RESCUE, /* a person runs `baton-node rescue` on a node */
     SIM_CRASH_SERVICE,
     SIM_HANG_SERVICE,      /* a service accepts connections, but never responds */
     SIM_SLOW_SERVICE,      /* a service responds SIM_SLOW_SERVICE_MS late, even after a restart */
@@ -102,6 +110,8 @@ enum sim_fault_kind {
     SIM_LOSE_DAEMON,       /* the daemon of an init script dies, and its unit stays active */
     SIM_HANG_STATUS,       /* a service's own status command hangs, until the service stops */
     SIM_RECOVER_SERVICE,
+    SIM_LOSE_BACKEND, /* a service responds with errors; if it starts meanwhile, until its stop */
+    SIM_RESTORE_BACKEND,
     SIM_RESTART_SERVICE,  /* by a person; the port opens `ms` after the unit is active */
     SIM_UPGRADE_SERVICE,  /* a package manager stops a service, and runs for `ms` */
     SIM_FAIL_UNIT,        /* the unit has failed, and its processes keep running */
@@ -153,7 +163,7 @@ enum sim_fault_kind {
     SIM_RESTORE_STORE_LATE, /* etcd is back; leases that ran out meanwhile expire at once */
     SIM_ROLL_BACK_STORE,    /* etcd reverts to its state before ownership was last granted */
 };
-#define SIM_FAULTS          72
+#define SIM_FAULTS          77
 #define SIM_SLOW_SERVICE_MS 10000 /* typical delay if a name server is down */
 
 struct sim_fault {
@@ -195,6 +205,8 @@ struct sim_fault_definition {
 const struct sim_fault_definition *sim_fault_definition(enum sim_fault_kind kind);
 /* True if the fault affects etcd, which a pool of controllers uses. */
 bool sim_fault_affects_etcd(enum sim_fault_kind kind);
+/* True if a fault of SIM_SHAPE_NODE may also name a controller. */
+bool sim_fault_takes_controller(enum sim_fault_kind kind);
 
 /* ---- The world --------------------------------------------------------------------------- */
 
@@ -238,6 +250,7 @@ struct sim_resource {
     char name[SIM_NAME_MAX];
     bool up, hung;
     bool slow, broken, jammed; /* injected service faults, which last until they are lifted */
+    bool lacks_backend, missed_backend; /* now; and when the service started */
     bool crashed;              /* down because of a fault; starts again when the fault is lifted */
     bool keeps_up, keeps_down; /* injected faults: the stop fails, or the start fails */
     int64_t up_since_ms;       /* time when the resource last came up */
@@ -262,6 +275,11 @@ struct sim_resource {
 };
 /* True if the resource has neither a process nor a job. */
 bool sim_is_resource_stopped(const struct sim_resource *resource);
+static inline bool sim_has_errors(const struct sim_resource *resource)
+{
+    return resource->broken || resource->lacks_backend || resource->missed_backend;
+}
+
 /* False for a replicated disk whose copy on this node is stale, or may be stale. */
 bool sim_is_replica_current(const struct sim_resource *resource);
 
@@ -401,13 +419,15 @@ struct sim_instance {
     int64_t records; /* number of journal records written */
 };
 
-/* An answer that a scenario prescribes for a policy's own probe, command, URL or hook. */
+/* An answer that a scenario prescribes for a policy's own probe, command, URL or hook, or for a
+ * readiness check. */
 struct sim_stub {
     enum {
         SIM_STUB_PROBE,
         SIM_STUB_COMMAND,
         SIM_STUB_URL,
-        SIM_STUB_HOOK
+        SIM_STUB_HOOK,
+        SIM_STUB_CHECK
     } kind;
     int node;    /* GROUP_NOBODY: any host */
     char *match; /* the probe's or hook's name, or a part of the command or URL */
@@ -416,6 +436,9 @@ struct sim_stub {
 };
 
 #define SIM_STUBS_MAX 64
+
+/* Puts the borrowed `stub` in force, in place of an earlier one for the same question. */
+void sim_add_stub(struct sim *sim, const struct sim_stub *stub);
 
 /* The installed hooks. `list` returns an event's programs as "10-a, 20-b", or "". Without it, every
  * hook that an action needs counts as installed. */
@@ -457,6 +480,7 @@ struct sim {
     struct sim_node node[SIM_NODES_MAX];
     /* network links, indexed by source host, then destination host */
     struct sim_link link[SIM_PLACES][SIM_PLACES];
+    bool unplugged[SIM_PLACES];
     /* Node on which the controller runs; GROUP_NOBODY: a separate machine. The caller kills the
      * daemon when that node is off. */
     int home;
@@ -474,6 +498,7 @@ struct sim {
     int64_t job_ended_ms; /* when a node last finished a systemd job or a shutdown */
     bool beyond_watcher;  /* a Windows node counts as fenced, but still runs resources */
     bool models_arp;      /* a fence relies on ARP, so the nodes' ARP replies are modelled */
+    bool models_checks;   /* readiness checks pass unless a stub lets them fail */
     struct sim_hooks hooks;
     struct {           /* the first start of a resource while another node had not stopped */
         int64_t at_ms; /* time of the violation; -1: none */
@@ -571,8 +596,6 @@ const char *sim_host_name(const struct sim *sim, int place);
  * that lists the valid choices. */
 enum baton_err sim_inject_fault(
     struct sim *sim, const struct sim_fault *fault, struct baton_error *error);
-/* True if the reports of the fault's service tell a restart or an upgrade from a crash. */
-bool sim_is_restart_visible(const struct sim *sim, const struct sim_fault *fault);
 /* Formats a fault in scenario syntax: `cut("controller", "server01", { one_way = true })`. */
 void sim_fault_format(
     const struct sim *sim, const struct sim_fault *fault, char *text, size_t size);

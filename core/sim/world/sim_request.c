@@ -187,7 +187,8 @@ void sim_request_close_connections(struct sim *sim, int node)
             enum event_end end = connect_result(sim, event->to, (int)event->value, false);
 
             if (end != END_NO_RESPONSE &&
-                model_send_reliably(sim, event->to, event->from, &transit_ms)) {
+                model_send_reliably(sim, event->to, event->from, &transit_ms) &&
+                sim->now_ms + transit_ms <= event->deadline_ms) {
                 event->end = (uint8_t)end;
                 queue_unschedule(sim, event);
                 queue_insert(sim, event, sim->now_ms + transit_ms);

@@ -9,16 +9,43 @@
 
 static const struct sim_stub *find_stub(const struct sim *sim, int kind, int node, const char *text)
 {
+    bool is_name = kind == SIM_STUB_PROBE || kind == SIM_STUB_CHECK;
+
     for (int i = sim->n_stubs - 1; i >= 0; i--) {
         const struct sim_stub *stub = sim->stub[i];
 
         if ((int)stub->kind == kind && (stub->node == GROUP_NOBODY || stub->node == node) &&
-            (kind == SIM_STUB_PROBE ? strcmp(text, stub->match) == 0
-                                    : strstr(text, stub->match) != NULL)) {
+            (is_name ? strcmp(text, stub->match) == 0 : strstr(text, stub->match) != NULL)) {
             return stub;
         }
     }
     return NULL;
+}
+
+void sim_add_stub(struct sim *sim, const struct sim_stub *stub)
+{
+    int kept = 0;
+
+    for (int i = 0; i < sim->n_stubs; i++) {
+        const struct sim_stub *old = sim->stub[i];
+
+        if (old->kind != stub->kind || old->node != stub->node ||
+            strcmp(old->match, stub->match) != 0) {
+            sim->stub[kept++] = old;
+        }
+    }
+    sim->stub[kept] = stub;
+    sim->n_stubs = kept + 1;
+}
+
+enum group_outcome stub_find_check(const struct sim *sim, int node, const char *check)
+{
+    const struct sim_stub *stub = find_stub(sim, SIM_STUB_CHECK, node, check);
+
+    if (!sim->models_checks) {
+        return GROUP_UNKNOWN;
+    }
+    return stub != NULL && stub->code != 0 ? GROUP_FAIL : GROUP_OK;
 }
 
 enum group_outcome stub_find_probe(const struct sim *sim, int node, const char *probe)

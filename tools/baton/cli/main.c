@@ -327,7 +327,7 @@ static int report_unknown_command(const struct args *args, int argc, char **argv
 int main(int argc, char **argv)
 {
     const struct command *command;
-    struct args args = {.argv = argv, .seed = 1};
+    struct args args = {.argv = argv, .seed = 1, .faults = -1, .seeds = -1};
     int used = 0, code = BATON_USAGE;
 
     apply_environment(&args);

@@ -9,6 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#define STORIES 50 /* by default */
+
 static volatile sig_atomic_t stop;
 
 static void on_signal(int number)
@@ -27,13 +29,13 @@ static void print_progress(void *arg, const struct explore_progress *progress)
             level, sizeof level, "%d fault%s at once", progress->level,
             progress->level == 1 ? "" : "s");
     } else {
-        snprintf(level, sizeof level, "%s", progress->random ? "random faults" : "no faults");
+        snprintf(level, sizeof level, "%s", progress->random ? "stories" : "no faults");
     }
     if (progress->left_s > 0) {
         char age[48];
 
         snprintf(
-            left, sizeof left, ", about %s left at this depth",
+            left, sizeof left, ", about %s left",
             date_format_duration((int64_t)(progress->left_s * 1000), age, sizeof age));
     }
     fprintf(
@@ -77,6 +79,35 @@ static void print_failure(
         args->group != NULL ? " --group " : "", args->group != NULL ? args->group : "");
 }
 
+static int count_faults(const struct args *args)
+{
+    return args->faults >= 0 ? (int)args->faults : 1;
+}
+
+static void print_prices(const struct explore_result *result)
+{
+    const char *heading = "\nHow often the stories paid a price that baton-promises(7) states:\n";
+
+    for (enum promise_price price = 0; price < PROMISE_PRICES; price++) {
+        if (result->prices[price] > 0) {
+            printf(
+                "%s%7lld  %s\n", heading, (long long)result->prices[price],
+                promise_price_name(price));
+            heading = "";
+        }
+    }
+}
+
+static json_t *prices_to_json(const struct explore_result *result)
+{
+    json_t *prices = json_object();
+
+    for (enum promise_price price = 0; price < PROMISE_PRICES; price++) {
+        json_object_set_new(prices, promise_price_name(price), json_integer(result->prices[price]));
+    }
+    return prices;
+}
+
 static void print_success(const struct args *args, const struct explore_result *result)
 {
     if (result->livelock[0] != '\0') {
@@ -89,16 +120,21 @@ static void print_success(const struct args *args, const struct explore_result *
             result->interrupted ? "The search was interrupted" : "The time ran out");
         return;
     }
-    printf("Baton simulated every single fault, with and without a cure");
-    if (args->faults > 1) {
-        printf(", and up to %lld faults at once", (long long)args->faults);
+    if (count_faults(args) > 0) {
+        printf("Baton simulated every single fault, with and without a cure");
+        if (args->faults > 1) {
+            printf(", and up to %lld faults at once", (long long)args->faults);
+        }
+        printf(".\n");
     }
-    printf(
-        "%s.\n"
-        "Nothing was found: the policy never caused a split brain, and the service always came "
-        "back%s.\n",
-        args->seeds > 0 ? ", then random fault sequences" : "",
-        result->waits > 0 ? " or waited for an operator" : "");
+    if (result->stories > 0) {
+        printf(
+            "Baton played %lld %s with overlapping faults and commands, %lld h in all.\n",
+            (long long)result->stories, result->stories == 1 ? "story" : "stories",
+            (long long)result->story_ms / 3600000);
+    }
+    printf("Nothing was found: no promise was broken.\n");
+    print_prices(result);
 }
 
 static void print_statistics(const struct explore_result *result)
@@ -130,6 +166,8 @@ static void print_result(
             (json_int_t)done->runs, "states", (json_int_t)done->states, "pruned",
             (json_int_t)done->pruned, "decisions", (json_int_t)result->points, "waits",
             (json_int_t)result->waits, "bound_ms", (json_int_t)result->bound_ms);
+        json_object_set_new(object, "stories", json_integer(result->stories));
+        json_object_set_new(object, "prices", prices_to_json(result));
         if (result->livelock[0] != '\0') {
             json_object_set_new(object, "livelock", json_string(result->livelock));
         }
@@ -195,9 +233,9 @@ int command_explore(const struct args *args)
 {
     struct sigaction action = {.sa_handler = on_signal};
     struct explore_setup setup = {
-        .faults = args->faults > 0 ? (int)args->faults : 1,
+        .faults = count_faults(args),
         .depth = (int)args->depth,
-        .seeds = args->seeds,
+        .seeds = args->seeds >= 0 ? args->seeds : STORIES,
         .first_seed = (uint64_t)args->seed,
         .jobs = (int)args->jobs,
         .time_ms = args->time_ms,

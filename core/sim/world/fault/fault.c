@@ -21,6 +21,9 @@ static const struct sim_fault_definition rows[SIM_FAULTS] = {
     { SIM_OCCUPY_PORTS, "occupy_ports", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0 },
     { SIM_LOCK_PACKAGES, "lock_packages", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0 },
     { SIM_RECOVER, "recover", SIM_SHAPE_NODE, true, SIM_RECOVER, false, 0, 0 },
+    { SIM_UNPLUG, "unplug", SIM_SHAPE_NODE, false, SIM_PLUG_IN, false, 0, 0 },
+    { SIM_PLUG_IN, "plug_in", SIM_SHAPE_NODE, true, SIM_PLUG_IN, false, 0, 0 },
+    { SIM_RESCUE, "rescue", SIM_SHAPE_NODE, false, SIM_RESCUE, false, 0, 0 },
     { SIM_CRASH_SERVICE, "crash_service", SIM_SHAPE_SERVICE, false, SIM_RECOVER_SERVICE, false, 0, 0 },
     { SIM_HANG_SERVICE, "hang_service", SIM_SHAPE_SERVICE, false, SIM_RECOVER_SERVICE, false, 0, 0 },
     { SIM_SLOW_SERVICE, "slow_service", SIM_SHAPE_SERVICE, false, SIM_RECOVER_SERVICE, false, 0, 0 },
@@ -31,6 +34,8 @@ static const struct sim_fault_definition rows[SIM_FAULTS] = {
     { SIM_LOSE_DAEMON, "lose_daemon", SIM_SHAPE_SERVICE, false, SIM_RECOVER_SERVICE, false, 0, 0 },
     { SIM_HANG_STATUS, "hang_status", SIM_SHAPE_SERVICE, false, SIM_RECOVER_SERVICE, false, 0, 0 },
     { SIM_RECOVER_SERVICE, "recover_service", SIM_SHAPE_SERVICE, true, SIM_RECOVER_SERVICE, false, 0, 0 },
+    { SIM_LOSE_BACKEND, "lose_backend", SIM_SHAPE_SERVICE, false, SIM_RESTORE_BACKEND, false, 0, 0 },
+    { SIM_RESTORE_BACKEND, "restore_backend", SIM_SHAPE_SERVICE, true, SIM_RESTORE_BACKEND, false, 0, 0 },
     { SIM_RESTART_SERVICE, "restart_service", SIM_SHAPE_SERVICE_TIME, false, SIM_RESTART_SERVICE, true, 0, 86400 },
     { SIM_UPGRADE_SERVICE, "upgrade_service", SIM_SHAPE_SERVICE_TIME, false, SIM_UPGRADE_SERVICE, true, 0, 86400 },
     { SIM_FAIL_UNIT, "fail_unit", SIM_SHAPE_SERVICE, false, SIM_FAIL_UNIT, false, 0, 0 },
@@ -95,6 +100,11 @@ bool sim_fault_affects_etcd(enum sim_fault_kind kind)
     return kind >= SIM_LOSE_STORE && kind <= SIM_ROLL_BACK_STORE;
 }
 
+bool sim_fault_takes_controller(enum sim_fault_kind kind)
+{
+    return kind == SIM_HANG || kind == SIM_RECOVER || kind == SIM_UNPLUG || kind == SIM_PLUG_IN;
+}
+
 /* ---- Validation ---- */
 
 static bool is_node(const struct sim *sim, int place)
@@ -106,8 +116,8 @@ static enum baton_err check_node(
     const struct sim *sim, const struct sim_fault *fault, struct baton_error *error)
 {
     const char *name = sim_fault_definition(fault->kind)->name;
-    bool controller = fault->kind == SIM_HANG || fault->kind == SIM_RECOVER ||
-                      fault->kind == SIM_JUMP_CLOCK || fault->kind == SIM_DRIFT_CLOCK;
+    bool controller = sim_fault_takes_controller(fault->kind) || fault->kind == SIM_JUMP_CLOCK ||
+                      fault->kind == SIM_DRIFT_CLOCK;
     char nodes[512];
 
     if (is_node(sim, fault->place) || (controller && fault->place == SIM_CONTROLLER) ||
@@ -304,7 +314,7 @@ static enum baton_err check_fault(
 static bool is_manual_start(const struct sim *sim, const struct sim_fault *fault)
 {
     return fault->kind == SIM_BRING_UP || fault->kind == SIM_RUN_OUTSIDE_UNIT ||
-           fault->kind == SIM_RESTART_SERVICE ||
+           fault->kind == SIM_RESTART_SERVICE || fault->kind == SIM_RESCUE ||
            (fault->kind == SIM_RECOVER_SERVICE && sim->n_addresses == 0);
 }
 

@@ -19,10 +19,46 @@ static void set_daemons_hung(struct sim *sim, int place, bool hung)
     }
 }
 
+static void set_unplugged(struct sim *sim, int place, bool unplugged)
+{
+    sim->unplugged[place] = unplugged;
+    for (int other = 0; other < SIM_NODE + sim->n_nodes; other++) {
+        bool is_cut = other != place && (unplugged || sim->unplugged[other]);
+
+        sim->link[place][other].cut = sim->link[other][place].cut = is_cut;
+    }
+    sim_store_retry_requests(sim);
+}
+
+/* Writes the permit, and starts the resources in order until one fails. */
+static void rescue(struct sim *sim, int node)
+{
+    struct sim_node *at = &sim->node[node];
+
+    if (model_is_host_unresponsive(sim, SIM_NODE + node)) {
+        return;
+    }
+    at->has_permit = true;
+    for (int i = 0; i < at->n_resources; i++) {
+        struct sim_resource *resource = &at->resource[i];
+
+        if (model_is_resource_movable(sim, resource->name) && sim_is_resource_stopped(resource)) {
+            if (!lifecycle_start_resource(sim, node, resource)) {
+                return;
+            }
+            resource->manual = SIM_MANUAL_UNSEEN;
+        }
+    }
+}
+
 static void apply_node_fault(struct sim *sim, const struct sim_fault *fault)
 {
     int node = fault->place - SIM_NODE;
 
+    if (fault->kind == SIM_UNPLUG || fault->kind == SIM_PLUG_IN) {
+        set_unplugged(sim, model_resolve_host(sim, fault->place), fault->kind == SIM_UNPLUG);
+        return;
+    }
     if (fault->place == SIM_CONTROLLER && sim->home != GROUP_NOBODY) {
         node = sim->home;
     } else if (fault->place < SIM_NODE) {
@@ -38,6 +74,8 @@ static void apply_node_fault(struct sim *sim, const struct sim_fault *fault)
     }
     if (fault->kind == SIM_CRASH) {
         model_power_off_node(sim, node);
+    } else if (fault->kind == SIM_RESCUE) {
+        rescue(sim, node);
     } else if (fault->kind == SIM_REPLACE) {
         model_replace_machine(sim, node);
     } else if (fault->kind == SIM_DELAY_WRITES) {
@@ -142,6 +180,10 @@ static void apply_resource_fault(
             resource->manual = SIM_MANUAL_UNSEEN;
         }
         lifecycle_apply_fault(sim, node, resource, fault);
+        break;
+    case SIM_LOSE_BACKEND:
+    case SIM_RESTORE_BACKEND:
+        resource->lacks_backend = fault->kind == SIM_LOSE_BACKEND;
         break;
     case SIM_REFUSE_STOP:
         resource->keeps_up = true;

@@ -243,7 +243,8 @@ static const struct mistake {
      "standby"},
     {SCENARIO_TEXT("expect.never 'two node serve',\n"),
      "a.lua:2: there is no expect.never 'two node serve'; there are: two nodes serve, nobody "
-     "serves, a move, a failover, a failback, a failed move, a fence, a block, a command"},
+     "serves, a move, a failover, a failback, a failed move, a fence, a block, a command, a broken "
+     "promise"},
     {SCENARIO_TEXT("expect.blocked 'nope'\n"),
      "a.lua:2: there is no block reason 'nope'; there are: "
      "none, split-brain, unconfirmed, "

@@ -998,7 +998,10 @@ TEST(every_fault_has_a_case)
         seen[fault_cases[i].fault.kind] = true;
         seen[sim_fault_definition(fault_cases[i].fault.kind)->lifted_by] = true;
     }
-    seen[SIM_HIDE_PORTS] = true;   /* tests/scenario/generic-address/firewall-hides-the-port.lua */
+    seen[SIM_HIDE_PORTS] = true; /* tests/scenario/generic-address/firewall-hides-the-port.lua */
+    /* These are in tests/scenario/promises. */
+    seen[SIM_UNPLUG] = seen[SIM_PLUG_IN] = seen[SIM_RESCUE] = true;
+    seen[SIM_LOSE_BACKEND] = seen[SIM_RESTORE_BACKEND] = true;
     seen[SIM_POSTPONE] = true;     /* has its own test below */
     seen[SIM_HANG_WATCHER] = true; /* tests/scenario/self-fencing/hung-watcher.lua */
     for (i = 0; i < SIM_FAULTS; i++) {
@@ -1736,6 +1739,13 @@ static const struct text_case {
      "lock_packages \"server01\"",
      "server01 runs a package manager for something else"},
     {{.kind = SIM_RECOVER, .place = NODE(0)}, "recover \"server01\"", "server01 resumes"},
+    {{.kind = SIM_UNPLUG, .place = NODE(0)}, "unplug \"server01\"", "server01 loses its network"},
+    {{.kind = SIM_PLUG_IN, .place = NODE(0)},
+     "plug_in \"server01\"",
+     "server01 has its network again"},
+    {{.kind = SIM_RESCUE, .place = NODE(0)},
+     "rescue \"server01\"",
+     "server01 gets the service by baton-node rescue"},
     {{.kind = SIM_CRASH_SERVICE, .place = NODE(0), .what = "service:postfix"},
      "crash_service(\"server01\", \"postfix\")",
      "postfix on server01 crashes"},
@@ -1766,6 +1776,12 @@ static const struct text_case {
     {{.kind = SIM_RECOVER_SERVICE, .place = NODE(1), .what = "postfix"},
      "recover_service(\"server02\", \"postfix\")",
      "postfix on server02 recovers"},
+    {{.kind = SIM_LOSE_BACKEND, .place = NODE(0), .what = "db"},
+     "lose_backend(\"server01\", \"db\")",
+     "db on server01 loses its backend"},
+    {{.kind = SIM_RESTORE_BACKEND, .place = NODE(0), .what = "db"},
+     "restore_backend(\"server01\", \"db\")",
+     "db on server01 has its backend again"},
     {{.kind = SIM_RESTART_SERVICE, .place = NODE(0), .what = "db", .ms = 9000},
      "restart_service(\"server01\", 9, \"db\")",
      "db on server01 is restarted by hand, which takes 9 s"},

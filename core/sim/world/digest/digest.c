@@ -1,6 +1,6 @@
 /* Hashes all state that determines the world's future. Times are relative to the current time. */
 #include "base/text.h"
-#include "internal.h"
+#include "sim/world/internal.h"
 
 #include <string.h>
 
@@ -121,8 +121,9 @@ static uint64_t hash_node(uint64_t hash, const struct sim *sim, int at)
                 digest_mix_text(2 + (uint64_t)resource->version, resource->name), sim, resource),
             (uint64_t)(resource->up | resource->hung << 1 | resource->crashed << 2 |
                        resource->keeps_up << 3 | resource->keeps_down << 4 | resource->slow << 5 |
-                       resource->broken << 6 | resource->jammed << 7) |
-                hash_ending(sim, at, resource) << 8);
+                       resource->broken << 6 | resource->jammed << 7 |
+                       resource->lacks_backend << 8 | resource->missed_backend << 9) |
+                hash_ending(sim, at, resource) << 10);
     }
     return digest_mix(hash, resources);
 }

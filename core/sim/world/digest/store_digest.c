@@ -1,6 +1,6 @@
 /* The part of the simulator's state hash that covers etcd and the tokens. Lease IDs, revisions and
  * fencing tokens are counters or random numbers, so only their equality is hashed. */
-#include "internal.h"
+#include "sim/world/internal.h"
 
 /* Hashes an etcd value, which may be NULL. */
 static uint64_t hash_etcd_value(struct kv_value *value)

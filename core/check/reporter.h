@@ -1,0 +1,9 @@
+/* Gives a simulated run the headline, the messages and the history that batond would produce. */
+#ifndef BATON_CHECK_REPORTER_H
+#define BATON_CHECK_REPORTER_H
+
+#include "sim/scenario/run.h"
+
+extern const struct run_reporter reporter_ops;
+
+#endif

@@ -1,0 +1,122 @@
+/* Private declarations of core/sim/promise.
+ *
+ *   promise.c      keeps what the checks need to know of the past
+ *   takeover.c     says on which nodes the service can be had
+ *   never_none.c, no_harm.c, truth.c   one function for each clause */
+#ifndef BATON_SIM_PROMISE_INTERNAL_H
+#define BATON_SIM_PROMISE_INTERNAL_H
+
+#include "sim/promise/promise.h"
+#include "sim/world/ability.h"
+
+#define MINUTE_MS     INT64_C(60000)
+#define ANSWER_MS     10000             /* until the next attempt to reach a server */
+#define ATTEMPT_START GROUP_ACTIONS_MAX /* an attempt other than a remediation */
+
+/* A condition, and when it has last changed. */
+struct period {
+    bool holds;
+    int64_t since_ms;
+};
+
+struct promise_node {
+    struct ability can;
+    struct period reachable, silent, frozen, worked_on, hidden, unready, instance;
+    struct period flaky;     /* its link to the controller loses or delays packets */
+    int64_t answered_ms;     /* when it was last reachable for long enough to answer */
+    struct period faulty;    /* it has a defect, or a probe that could reach it has failed */
+    struct period healthy;   /* it could take over as it is */
+    struct period candidate; /* the service can be had there */
+    struct period idle;      /* the controller can see that nothing runs there */
+    struct period lost;      /* it is silent, or lacks the share */
+    struct period failing;   /* it has the service, which is visibly down */
+    uint32_t failed_probes;  /* by the last result that was not due to the network or to work */
+    uint32_t outage_probes;  /* those of them that have failed while the client was not served */
+    bool is_clear;           /* as baton-promises(7) defines it */
+    bool is_spared;          /* it has been clear during its maintenance */
+    bool is_rescued, has_hung_watcher;
+    bool is_unrepaired; /* Baton's last start there has not made the service work */
+    bool owes_message;  /* it was a healthy standby, and no message has followed its loss */
+    int tries;          /* failovers from a working service to it since the last new fault */
+
+    /* In this outage: */
+    bool is_tried;
+    int failed_resource; /* the service that has failed there since the last new fault, or -1 */
+    int attempts[ATTEMPT_START + 1];
+};
+
+struct promise {
+    const struct sim *sim;
+    struct policy_table policy;
+    int64_t notice_ms; /* time that the probes need */
+    int64_t start_ms;  /* the longest configured start timeout */
+    struct promise_status status;
+    struct promise_node node[SIM_NODES_MAX];
+    uint32_t passed_probes; /* a probe that has never passed only warns */
+    struct period running;  /* a controller runs, and has the group */
+    struct period served;   /* as the client sees it */
+    struct period down;     /* the client is not served, and a configured check can see that */
+    struct period proven;   /* the same, without the help of a probe of the policy */
+    struct period owed;     /* the service is down, and can be had */
+    struct period all_silent, no_share, stopped;
+    int64_t silence_ms; /* duration of the last time in which all servers were silent */
+    int64_t fault_ms;   /* when a fault has last begun or ended */
+    int64_t clock_ms;   /* when a clock has last jumped */
+    int64_t busy_ms;    /* when Baton has last acted, or had to wait */
+    int64_t restart_ms; /* when it has last restarted the service in this outage, or 0 */
+    int64_t excused_ms; /* when a price has last explained the outage */
+    int64_t priced_ms[PROMISE_PRICES];
+    struct {
+        bool is_open;        /* the last message was not an all-clear */
+        int64_t message_ms;  /* when it was sent */
+        int64_t report_ms;   /* of the last report */
+        int64_t headline_ms; /* of the last one whose headline said "down" */
+        int64_t calm_ms;     /* of the last one at which the service had worked for a while */
+        int64_t down_ms, history_ms; /* outage since then: at least, and by the history */
+    } shown;
+    struct promise_result result;
+};
+
+static inline void period_set(const struct promise *p, struct period *period, bool holds)
+{
+    if (period->holds != holds) {
+        *period = (struct period){holds, p->sim->now_ms};
+    }
+}
+
+/* True if the condition has held throughout the last `ms`. */
+static inline bool has_lasted(const struct promise *p, struct period period, int64_t ms)
+{
+    return period.holds && p->sim->now_ms - period.since_ms >= ms;
+}
+
+/* True if the condition has held at some time since `at_ms`. */
+static inline bool has_occurred(struct period period, int64_t at_ms)
+{
+    return period.holds || (period.since_ms > 0 && period.since_ms >= at_ms);
+}
+
+static inline const char *name_of(const struct promise *p, int node)
+{
+    return p->sim->node[node].name;
+}
+
+/* promise.c */
+void promise_break(struct promise *p, enum promise_kind kind, const char *clause, ...)
+    __attribute__((format(printf, 3, 4)));
+/* Counts a price, once for each `occasion_ms`. */
+void promise_pay(struct promise *p, enum promise_price price, int64_t occasion_ms);
+/* True for the built-in restart of the active node's service. */
+bool promise_is_restart(const struct promise *p, int remediation);
+
+/* takeover.c */
+void takeover_update(struct promise *p);
+
+/* The checks. Those of a move or step run when it begins. */
+void never_none_check(struct promise *p);
+void never_none_check_move(struct promise *p, const struct promise_move *move);
+void no_harm_check_move(struct promise *p, const struct promise_move *move);
+void no_harm_check_step(struct promise *p, const struct promise_step *step);
+void no_harm_check_reset(struct promise *p, int node);
+
+#endif

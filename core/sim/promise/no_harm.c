@@ -1,0 +1,294 @@
+/* No harm: a stop needs a reason, as a start does. */
+#include "internal.h"
+
+#include <string.h>
+
+#define RETURN_MS  15000 /* for the other servers, after all were silent */
+#define STALE_MS   30000 /* until the probes have passed often enough after a fault */
+#define WITNESS_MS 45000 /* for a silent server whose service answers another node */
+
+static bool has_only_instance(const struct promise *p, int node, int64_t since_ms)
+{
+    for (int i = 0; i < p->sim->n_nodes; i++) {
+        bool is_awake = p->sim->node[i].on && !p->sim->node[i].hung;
+
+        if (i != node && is_awake && has_occurred(p->node[i].instance, since_ms)) {
+            return false;
+        }
+    }
+    return p->node[node].instance.holds;
+}
+
+static bool is_planned(const struct promise_move *move)
+{
+    return move->kind == GROUP_MOVE_FAILBACK || move->kind == GROUP_MOVE_MANUAL;
+}
+
+static bool ends_service(const struct promise *p, const struct promise_step *step)
+{
+    if (step->kind == GROUP_STEP_REMEDIATION) {
+        return promise_is_restart(p, step->action);
+    }
+    return step->kind == GROUP_STEP_STOP || step->kind == GROUP_STEP_FENCE;
+}
+
+static bool has_probe(const struct promise *p, enum group_probe_role role, bool is_port)
+{
+    for (int i = 0; i < p->policy.rules.n_probes; i++) {
+        const struct group_probe_rules *rules = &p->policy.rules.probe[i];
+
+        if (rules->role == role && (!is_port || (rules->own && p->policy.probe[i].confirmable))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if another node could have told Baton that the service's port answers. */
+static bool has_witness(const struct promise *p, int node)
+{
+    for (int i = 0; i < p->sim->n_nodes; i++) {
+        if (i != node && has_lasted(p, p->node[i].reachable, MINUTE_MS) &&
+            ability_is_link_clean(p->sim, SIM_NODE + i, SIM_NODE + node)) {
+            return has_probe(p, GROUP_ROLE_NONE, true) && has_lasted(p, p->served, MINUTE_MS);
+        }
+    }
+    return false;
+}
+
+/* True if the controller has lost the node for so long that it can't tell that from a failure. */
+static bool is_cut_off(const struct promise *p, const struct promise_step *step)
+{
+    const struct promise_node *n = &p->node[step->node];
+    int64_t now_ms = p->sim->now_ms;
+
+    if (has_occurred(n->flaky, p->status.move.began_ms)) {
+        return true;
+    }
+    if (p->sim->node[step->node].blocks_login && !has_probe(p, GROUP_ROLE_NONE, true)) {
+        return true;
+    }
+    if (p->policy.rules.n_fences == 0 ||
+        !has_occurred(n->silent, step->kind == GROUP_STEP_FENCE ? now_ms - ANSWER_MS : now_ms)) {
+        return false;
+    }
+    return now_ms - n->answered_ms >= WITNESS_MS || has_probe(p, GROUP_ROLE_HEARTBEAT, false) ||
+           !has_witness(p, step->node);
+}
+
+/* Returns the price that covers the end of a working instance, or PROMISE_PRICES. */
+static enum promise_price find_price(const struct promise *p, const struct promise_step *step)
+{
+    const struct promise_node *n = &p->node[step->node];
+    int64_t decided_ms = p->status.move.began_ms;
+    bool has_not_answered =
+        step->kind == GROUP_STEP_FENCE && has_occurred(n->frozen, p->sim->now_ms - ANSWER_MS);
+
+    if (has_not_answered || has_occurred(n->faulty, decided_ms - STALE_MS)) {
+        return PROMISE_ENDED_FAULT;
+    }
+    if (has_occurred(n->hidden, decided_ms - STALE_MS) && !has_witness(p, step->node)) {
+        return PROMISE_HIDDEN_PORTS;
+    }
+    if (is_cut_off(p, step)) {
+        return PROMISE_CUT_OFF;
+    }
+    return PROMISE_PRICES;
+}
+
+/* 1. Baton ends the only serving instance only on command, for a planned move, or for a cause that
+ * is still there. 5. That holds for a rescued instance too. */
+static void check_reason(struct promise *p, const struct promise_step *step)
+{
+    const struct promise_move *move = &p->status.move;
+    const struct promise_node *n = &p->node[step->node];
+    const char *verb = step->kind == GROUP_STEP_FENCE ? "fences" : "stops the service on";
+    bool serves =
+        p->served.holds || (n->worked_on.holds && !has_lasted(p, n->worked_on, p->start_ms / 2));
+    bool is_ordered_away = (p->status.maintenance >> step->node & 1) != 0;
+    bool is_ours = step->node == p->status.owner || (n->is_rescued && !is_ordered_away);
+
+    if (!serves || !is_ours || is_planned(move) || has_occurred(n->faulty, move->began_ms) ||
+        !has_only_instance(p, step->node, move->began_ms - STALE_MS)) {
+        return;
+    }
+
+    enum promise_price price = find_price(p, step);
+
+    if (step->node != p->status.owner && n->reachable.holds) {
+        promise_break(
+            p, PROMISE_NO_HARM, "Baton %s %s, which has the rescued and only instance", verb,
+            name_of(p, step->node));
+    } else if (price == PROMISE_PRICES) {
+        promise_break(
+            p, PROMISE_NO_HARM, "Baton %s %s, although nothing is wrong there", verb,
+            name_of(p, step->node));
+    } else {
+        promise_pay(p, price, move->began_ms);
+    }
+}
+
+void no_harm_check_reset(struct promise *p, int node)
+{
+    const struct promise_node *n = &p->node[node];
+    bool has_cause = has_occurred(n->faulty, p->sim->now_ms - MINUTE_MS) || n->has_hung_watcher;
+    bool has_lost_contact = !has_lasted(p, n->reachable, 2 * MINUTE_MS) ||
+                            !has_lasted(p, p->running, MINUTE_MS) || p->sim->n_injected > 0;
+
+    if (!p->served.holds || node != p->status.owner || has_cause || p->status.move.by_operator) {
+        return;
+    }
+    if (has_lost_contact) {
+        promise_pay(p, PROMISE_SELF_FENCED, p->sim->now_ms);
+    } else {
+        promise_break(
+            p, PROMISE_NO_HARM, "%s fences itself, although nothing is wrong there",
+            name_of(p, node));
+    }
+}
+
+/* Returns the index of the service that has failed on every node, or -1. */
+static int find_common_failure(const struct promise *p)
+{
+    for (int i = 1; i < p->sim->n_nodes; i++) {
+        if (p->node[i].failed_resource != p->node[0].failed_resource) {
+            return -1;
+        }
+    }
+    return p->node[0].failed_resource;
+}
+
+/* 2. After the same check has failed on every node, moves go on only while no resource accepts
+ * connections. */
+static void check_futile_move(struct promise *p, const struct promise_move *move)
+{
+    const struct promise_node *from = &p->node[move->from];
+    bool has_own_fault = p->sim->node[move->from].disk_full ||
+                         !ability_is_link_clean(p->sim, SIM_NODE + move->from, SIM_GATEWAY);
+
+    if (find_common_failure(p) >= 0 && from->can.accepts && !has_own_fault) {
+        promise_break(
+            p, PROMISE_NO_HARM,
+            "Baton moves the service from %s, which accepts connections, although it has failed "
+            "alike on every node",
+            name_of(p, move->from));
+    }
+}
+
+/* 2. It then retries only the failed resource, and those that start after it. */
+static void check_retry(struct promise *p, const struct promise_step *step)
+{
+    int failed = find_common_failure(p);
+    bool is_in_place =
+        p->status.move.kind == GROUP_MOVE_RESTORE || p->status.move.kind == GROUP_MOVE_REMEDIATION;
+
+    if (failed < 0 || !is_in_place || step->kind != GROUP_STEP_STOP ||
+        p->policy.rules.resource[step->action].address) {
+        return;
+    }
+    for (int i = step->action + 1; i < p->policy.rules.n_resources; i++) {
+        if (strcmp(
+                p->policy.resource[i].sim_name, p->sim->node[step->node].resource[failed].name) ==
+            0) {
+            promise_break(
+                p, PROMISE_NO_HARM, "Baton restarts %s, although only %s has failed",
+                p->policy.rules.resource[step->action].name, p->policy.rules.resource[i].name);
+        }
+    }
+}
+
+/* A policy's probe of the active node is one of the service. */
+static bool fails_service_probe(const struct promise *p, int node)
+{
+    for (int i = 0; i < p->policy.rules.n_probes; i++) {
+        const struct group_probe_rules *rules = &p->policy.rules.probe[i];
+
+        if ((p->node[node].failed_probes >> i & 1) != 0 && rules->role == GROUP_ROLE_NONE &&
+            rules->on == GROUP_ON_OWNER) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* 3. While the service works, each new fault of the owner tries an unrepaired node once. */
+static void check_tries(struct promise *p, const struct promise_move *move)
+{
+    struct promise_node *target = &p->node[move->target];
+    const struct ability *from = &p->node[move->from].can;
+
+    if (!p->served.holds || from->has_defect || !from->can_stop ||
+        fails_service_probe(p, move->from)) {
+        return;
+    }
+    if (++target->tries > 1 && target->is_unrepaired) {
+        promise_break(
+            p, PROMISE_NO_HARM, "Baton stops a working service again for %s, which is unrepaired",
+            name_of(p, move->target));
+    }
+}
+
+/* 4. No planned move goes to a node that is unhealthy or unrepaired, or fails a readiness check
+ * that the owner does not fail. */
+static void check_target(struct promise *p, const struct promise_move *move)
+{
+    const struct promise_node *n = &p->node[move->target];
+    const char *name = name_of(p, move->target);
+    int64_t round_ms = PROMISE_CHECK_MS + 2 * MINUTE_MS;
+
+    if (has_lasted(p, n->lost, p->notice_ms)) {
+        promise_break(p, PROMISE_NO_HARM, "a planned move goes to %s, which is unhealthy", name);
+    } else if (n->is_unrepaired) {
+        promise_break(p, PROMISE_NO_HARM, "a planned move goes to %s, which is unrepaired", name);
+    } else if (
+        has_lasted(p, n->unready, round_ms) &&
+        !has_occurred(p->node[move->from].unready, p->sim->now_ms - round_ms)) {
+        promise_break(
+            p, PROMISE_NO_HARM, "a planned move goes to %s, which fails a readiness check", name);
+    }
+}
+
+/* 6. A server that has been clear during its maintenance is not fenced without a person.
+ * 7. When all servers were silent and one returns, the others get 15 s to return too. */
+static void check_fence(struct promise *p, int node)
+{
+    bool has_just_ended =
+        !p->all_silent.holds && has_occurred(p->all_silent, p->sim->now_ms - RETURN_MS);
+
+    if (p->node[node].is_spared) {
+        promise_break(
+            p, PROMISE_NO_HARM, "Baton fences %s, which is in maintenance", name_of(p, node));
+    } else if (
+        has_just_ended && p->silence_ms >= 20000 && p->running.since_ms < p->all_silent.since_ms) {
+        promise_break(
+            p, PROMISE_NO_HARM, "Baton fences %s less than 15 s after all servers were silent",
+            name_of(p, node));
+    }
+}
+
+void no_harm_check_move(struct promise *p, const struct promise_move *move)
+{
+    if (move->from == GROUP_NOBODY) {
+        return;
+    }
+    if (is_planned(move)) {
+        check_target(p, move);
+    } else if (move->kind == GROUP_MOVE_FAILOVER) {
+        check_futile_move(p, move);
+        check_tries(p, move);
+    }
+}
+
+void no_harm_check_step(struct promise *p, const struct promise_step *step)
+{
+    bool is_requested = p->status.move.kind == GROUP_MOVE_REMEDIATION && p->policy.has_own_restart;
+
+    if (p->status.move.by_operator || is_requested || !ends_service(p, step)) {
+        return;
+    }
+    if (step->kind == GROUP_STEP_FENCE) {
+        check_fence(p, step->node);
+    }
+    check_reason(p, step);
+    check_retry(p, step);
+}

@@ -1,0 +1,387 @@
+/* Follows the world and Baton's actions, and calls the checks. */
+#include "base/memory.h"
+#include "base/text.h"
+#include "internal.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#define START_TIMEOUT_MS 302000 /* of a resource without a configured one */
+
+const char *promise_price_name(enum promise_price price)
+{
+    static const char *const names[PROMISE_PRICES] = {
+        [PROMISE_REPAIRED_STANDBY] = "repaired standby", [PROMISE_LONG_START] = "long start",
+        [PROMISE_ENDED_FAULT] = "ended fault",           [PROMISE_CUT_OFF] = "cut off",
+        [PROMISE_SELF_FENCED] = "expired lease",         [PROMISE_HIDDEN_PORTS] = "blocked port",
+    };
+
+    return names[price];
+}
+
+void promise_break(struct promise *p, enum promise_kind kind, const char *clause, ...)
+{
+    static const char *const verdicts[] = {
+        [PROMISE_NEVER_NONE] = "\"never none\" is broken",
+        [PROMISE_NO_HARM] = "\"no harm\" is broken",
+        [PROMISE_TRUTH] = "Baton does not report the truth",
+    };
+    struct text_buffer out = {p->result.text, sizeof p->result.text, 0};
+    char how[GROUP_TEXT_MAX];
+    va_list args;
+
+    if (p->result.clause != NULL) {
+        return;
+    }
+    va_start(args, clause);
+    vsnprintf(how, sizeof how, clause, args);
+    va_end(args);
+    p->result.clause = clause;
+    p->result.kind = kind;
+    text_append(&out, "%s at %lld s: %s", verdicts[kind], (long long)p->sim->now_ms / 1000, how);
+}
+
+void promise_pay(struct promise *p, enum promise_price price, int64_t occasion_ms)
+{
+    p->result.prices[price] += p->priced_ms[price] != occasion_ms;
+    p->priced_ms[price] = occasion_ms;
+}
+
+const struct promise_result *promise_get_result(const struct promise *p)
+{
+    return &p->result;
+}
+
+bool promise_is_service_owed(const struct promise *p)
+{
+    return p->owed.holds;
+}
+
+/* ---- The configuration ---- */
+
+struct promise *promise_new(const struct sim *sim)
+{
+    struct promise *p = memory_calloc(1, sizeof *p);
+
+    p->sim = sim;
+    p->status.owner = GROUP_NOBODY;
+    return p;
+}
+
+bool promise_is_restart(const struct promise *p, int remediation)
+{
+    const struct group_remediation_rules *rules = &p->policy.rules.remediation[remediation];
+
+    return !rules->on_any && strcmp(rules->action.name, "restart in place") == 0;
+}
+
+static bool tests_service(const struct promise *p, int probe)
+{
+    const struct group_probe_rules *rules = &p->policy.rules.probe[probe];
+
+    return rules->own || rules->needed || rules->role == GROUP_ROLE_NONE;
+}
+
+void promise_set_policy(struct promise *p, const struct policy_table *table)
+{
+    const struct group_rules *rules = &table->rules;
+
+    for (int i = 0; i < p->sim->n_nodes; i++) {
+        p->node[i].is_clear &= rules->n_resources <= p->policy.rules.n_resources;
+        p->node[i].failed_probes = 0;
+        memset(p->node[i].attempts, 0, sizeof p->node[i].attempts);
+    }
+    if (memcmp(rules->resource, p->policy.rules.resource, sizeof rules->resource) != 0) {
+        p->passed_probes = 0;
+    }
+    p->policy = *table;
+    p->notice_ms = MINUTE_MS;
+    p->start_ms = 0;
+    period_set(p, &p->running, false);
+    for (int i = 0; i < rules->n_probes; i++) {
+        if (tests_service(p, i) && !rules->probe[i].seldom) {
+            p->notice_ms =
+                sim_max_ms(p->notice_ms, (rules->probe[i].fall + 1) * table->probe[i].every_ms);
+        }
+    }
+    for (int i = 0; i < group_count_judged(rules); i++) {
+        int64_t ms = rules->resource[i].start_timeout_ms;
+
+        p->start_ms = sim_max_ms(p->start_ms, ms > 0 ? ms : START_TIMEOUT_MS);
+    }
+}
+
+/* ---- What happens ---- */
+
+void promise_note_action(struct promise *p)
+{
+    p->fault_ms = p->sim->now_ms;
+    for (int i = 0; i < p->sim->n_nodes; i++) {
+        p->node[i].tries = 0;
+        p->node[i].failed_resource = -1;
+    }
+}
+
+void promise_note_trace(struct promise *p, const struct sim_trace *trace)
+{
+    if (trace->kind == SIM_TRACE_SELF_FENCED) {
+        no_harm_check_reset(p, trace->node);
+    } else if (trace->kind == SIM_TRACE_FAULT) {
+        if (trace->fault->kind == SIM_RESCUE) {
+            p->node[trace->node].is_rescued = true;
+        } else if (trace->fault->kind == SIM_JUMP_CLOCK) {
+            p->clock_ms = p->sim->now_ms;
+        }
+    }
+}
+
+/* A probe of the nodes does not count if it fails on all of them, of which there must be several.
+ */
+static bool fails_everywhere(const struct promise *p, int probe)
+{
+    int count = 0;
+
+    for (int i = 0; i < p->sim->n_nodes; i++) {
+        if (p->node[i].silent.holds) {
+            continue;
+        }
+        if (p->node[i].reachable.holds && (p->node[i].failed_probes >> probe & 1) == 0) {
+            return false;
+        }
+        count++;
+    }
+    return count > 1;
+}
+
+void promise_note_probe(
+    struct promise *p, int node, int probe, enum group_outcome outcome, int64_t took_ms)
+{
+    const struct group_probe_rules *rules = &p->policy.rules.probe[probe];
+    struct promise_node *n = &p->node[node];
+    int64_t sent_ms = p->sim->now_ms - took_ms;
+    uint32_t bit = UINT32_C(1) << probe;
+    bool could_pass = has_lasted(p, n->reachable, took_ms + 1) &&
+                      !has_occurred(n->worked_on, sent_ms) && !has_occurred(n->hidden, sent_ms);
+
+    if (outcome == GROUP_OK) {
+        p->passed_probes |= bit;
+        n->failed_probes &= ~bit;
+    }
+    if (outcome != GROUP_FAIL || !could_pass || p->policy.probe[probe].warn_only ||
+        rules->role == GROUP_ROLE_UPLINK) {
+        return;
+    }
+    n->failed_probes |= bit;
+    n->outage_probes |= bit & p->passed_probes;
+}
+
+static bool has_failed_probe(const struct promise *p, int node, bool by_any_probe)
+{
+    if (p->status.own_health == GROUP_YES) {
+        return false; /* The policy overrules the probes. */
+    }
+    for (uint32_t left = p->node[node].outage_probes; left != 0; left &= left - 1) {
+        int i = __builtin_ctz(left);
+        const struct group_probe_rules *rules = &p->policy.rules.probe[i];
+
+        if (rules->own || rules->needed) {
+            return true;
+        }
+        if (by_any_probe && tests_service(p, i) && !fails_everywhere(p, i)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void forget_role_probes(struct promise *p, int node)
+{
+    for (int i = 0; i < p->policy.rules.n_probes; i++) {
+        if (p->policy.rules.probe[i].on ==
+            (node == p->status.owner ? GROUP_ON_OTHERS : GROUP_ON_OWNER)) {
+            p->node[node].failed_probes &= ~(UINT32_C(1) << i);
+        }
+    }
+}
+
+static void update_node(struct promise *p, int node)
+{
+    struct promise_node *n = &p->node[node];
+    bool is_rejected = node == p->status.owner && p->status.own_health == GROUP_NO;
+    bool was_healthy = has_lasted(p, n->healthy, 3 * p->notice_ms);
+
+    n->can = ability_assess(p->sim, node);
+    forget_role_probes(p, node);
+    n->outage_probes &= p->sim->count.client ? 0 : n->failed_probes;
+    period_set(p, &n->reachable, n->can.is_reachable);
+    period_set(p, &n->silent, n->can.is_silent);
+    period_set(p, &n->frozen, p->sim->node[node].hung || p->sim->node[node].disk_hangs);
+    period_set(p, &n->instance, n->can.has_instance);
+    period_set(p, &n->worked_on, n->can.is_worked_on);
+    period_set(p, &n->hidden, p->sim->node[node].hides_ports);
+    period_set(p, &n->unready, n->can.fails_check);
+    period_set(p, &n->faulty, n->can.has_defect || n->failed_probes != 0 || is_rejected);
+    period_set(p, &n->healthy, n->can.can_start && n->can.has_services && n->failed_probes == 0);
+    period_set(p, &n->lost, n->can.is_silent || (!n->can.has_share && n->failed_probes != 0));
+    period_set(
+        p, &n->flaky,
+        !n->can.is_silent &&
+            !ability_is_link_clean(p->sim, p->sim->controller_place, SIM_NODE + node));
+    if (has_lasted(p, n->reachable, ANSWER_MS)) {
+        n->answered_ms = p->sim->now_ms;
+    }
+    n->has_hung_watcher = p->sim->node[node].watcher.hung_ms != 0;
+    n->is_rescued &= n->can.has_instance;
+    n->owes_message |= was_healthy;
+}
+
+/* With `by_any_check`, also checks count whose failure may leave clients unaffected, as far as
+ * Baton knows: the policy's own probes, and the status of a resource without a port. */
+static bool is_outage_visible(const struct promise *p, bool by_any_check)
+{
+    int owner = p->status.owner;
+
+    if (!p->running.holds || p->served.holds) {
+        return false;
+    }
+    for (int i = 0; i < p->sim->n_nodes; i++) {
+        if (i != owner && sim_is_node_serving(p->sim, i)) {
+            return false; /* The service is probed only on the owner. */
+        }
+    }
+    if (owner == GROUP_NOBODY) {
+        return true;
+    }
+
+    const struct promise_node *n = &p->node[owner];
+    const struct sim_node *server = &p->sim->node[owner];
+    bool has_open_port = n->can.accepts || n->can.hangs;
+    bool has_failed_status = n->can.shows_defect && (by_any_check || !has_open_port);
+
+    if (!server->on || server->hung || p->sim->unplugged[SIM_NODE + owner]) {
+        return n->silent.holds;
+    }
+    return n->reachable.holds && (has_failed_status || has_failed_probe(p, owner, by_any_check));
+}
+
+/* The services that run on all nodes are requirements only if more than addresses move. */
+static bool lacks_requirement(const struct promise *p, int node)
+{
+    for (int i = 0; i < p->policy.rules.n_resources; i++) {
+        if (!p->policy.rules.resource[i].address && !p->node[node].can.has_services) {
+            return true;
+        }
+    }
+    return !p->node[node].can.has_share;
+}
+
+static void update_group(struct promise *p)
+{
+    int silent = 0, lacking = 0;
+
+    for (int i = 0; i < p->sim->n_nodes; i++) {
+        silent += p->node[i].silent.holds;
+        lacking += !p->node[i].silent.holds && lacks_requirement(p, i);
+    }
+    if (p->all_silent.holds) {
+        p->silence_ms = p->sim->now_ms - p->all_silent.since_ms;
+    }
+    period_set(p, &p->all_silent, silent == p->sim->n_nodes && p->running.holds);
+    period_set(p, &p->no_share, lacking > 1);
+    period_set(p, &p->stopped, p->status.wanted == GROUP_WANT_STOPPED);
+    period_set(p, &p->served, p->sim->count.client);
+    period_set(p, &p->down, is_outage_visible(p, true));
+    period_set(p, &p->proven, is_outage_visible(p, false));
+}
+
+/* An outage ends when the service has worked for a minute. */
+static void update_attempts(struct promise *p, int node)
+{
+    struct promise_node *n = &p->node[node];
+    bool is_owner = node == p->status.owner;
+
+    period_set(p, &n->failing, is_owner && p->down.holds && n->reachable.holds);
+    if (p->served.holds || p->status.wanted != GROUP_WANT_RUNNING) {
+        memset(n->attempts, 0, sizeof n->attempts);
+        n->failed_resource = -1;
+    }
+    if (is_owner) {
+        n->is_tried = true;
+    } else if (has_lasted(p, p->served, MINUTE_MS)) {
+        n->is_tried = false;
+    }
+
+    bool is_probed = is_owner ? !n->can.shows_defect : p->policy.rules.n_required > 0;
+
+    if ((is_owner && !n->can.has_defect) || (is_probed && n->outage_probes == 0)) {
+        n->is_unrepaired = false;
+    }
+}
+
+static void begin_move(struct promise *p, const struct promise_move *move)
+{
+    struct promise_node *n = &p->node[move->target];
+
+    if (move->by_operator) {
+        return;
+    }
+    never_none_check_move(p, move);
+    no_harm_check_move(p, move);
+    if (move->kind != GROUP_MOVE_EVICT && p->down.holds) {
+        n->attempts[move->kind == GROUP_MOVE_REMEDIATION ? move->remediation : ATTEMPT_START]++;
+    }
+}
+
+/* Notes a start or restart that has failed, with nothing else in its way. */
+static void end_move(struct promise *p, const struct promise_move *move)
+{
+    struct promise_node *n = &p->node[move->target];
+    bool is_undisturbed = p->fault_ms < move->began_ms && p->running.since_ms < move->began_ms &&
+                          p->status.wanted == GROUP_WANT_RUNNING;
+    bool has_started = move->kind != GROUP_MOVE_EVICT && (move->kind != GROUP_MOVE_REMEDIATION ||
+                                                          promise_is_restart(p, move->remediation));
+
+    if (p->sim->node[move->target].shuts_down) {
+        return;
+    }
+    if (has_started && is_undisturbed && n->failing.holds && n->can.can_stop && n->can.has_share &&
+        !n->can.can_start) {
+        n->is_unrepaired = true;
+        n->failed_resource = n->can.hangs ? -1 : n->can.failed;
+    }
+}
+
+void promise_observe(struct promise *p, const struct promise_status *status)
+{
+    const struct promise_status before = p->status;
+
+    period_set(p, &p->running, status->has_controller);
+    if (status->has_controller) {
+        p->status = *status;
+    }
+    for (int i = 0; i < p->sim->n_nodes; i++) {
+        update_node(p, i);
+    }
+    update_group(p);
+    for (int i = 0; i < p->sim->n_nodes; i++) {
+        update_attempts(p, i);
+    }
+    takeover_update(p);
+    if (!status->has_controller) {
+        return;
+    }
+
+    bool is_other_move = status->move.id != before.move.id || status->move.kind != before.move.kind;
+
+    if (is_other_move && before.move.kind != GROUP_MOVE_NONE) {
+        end_move(p, &before.move);
+    }
+    if (is_other_move && status->move.kind != GROUP_MOVE_NONE) {
+        begin_move(p, &status->move);
+    }
+    if (status->step.id != 0 && status->step.id != before.step.id) {
+        no_harm_check_step(p, &status->step);
+    }
+    never_none_check(p);
+}

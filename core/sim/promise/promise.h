@@ -1,0 +1,103 @@
+/* Checks a simulated run against the promises of baton-promises(7): "never none", "no harm", and
+ * that Baton reports the truth. "Never two" is an invariant of the world (world/exclusion.c).
+ *
+ * A check reads the simulated world, the configuration, the results of probes, and what Baton does
+ * and shows. It has no access to the engine, and so can't share a wrong belief. It applies while a
+ * controller runs, and to faults that a configured check can see.
+ *
+ * A check excuses only the prices that the manual states, and counts each use. */
+#ifndef BATON_SIM_PROMISE_PROMISE_H
+#define BATON_SIM_PROMISE_PROMISE_H
+
+#include "engine/policy/policy.h"
+#include "sim/world/sim.h"
+
+#define PROMISE_TICK_MS  1000   /* longest time between two calls of promise_observe */
+#define PROMISE_CHECK_MS 600000 /* period of the readiness checks */
+
+enum promise_kind {
+    PROMISE_NEVER_NONE = 0,
+    PROMISE_NO_HARM,
+    PROMISE_TRUTH,
+};
+
+enum promise_price {
+    PROMISE_REPAIRED_STANDBY = 0,
+    PROMISE_LONG_START,
+    PROMISE_ENDED_FAULT,
+    PROMISE_CUT_OFF,
+    PROMISE_SELF_FENCED,
+    PROMISE_HIDDEN_PORTS,
+    PROMISE_PRICES,
+};
+
+/* Returns the name under which baton-promises(7) states the price. */
+const char *promise_price_name(enum promise_price price);
+
+struct promise_result {
+    /* The wording of the first broken clause, which also identifies it; NULL if all have held. */
+    const char *clause;
+    enum promise_kind kind;
+    char text[GROUP_TEXT_MAX]; /* which promise is broken, when and how */
+    int prices[PROMISE_PRICES];
+};
+
+/* What an operator has ordered, and what Baton is doing, as `baton status` shows it. */
+struct promise_status {
+    bool has_controller; /* if false, the other members are unset */
+    enum group_wanted wanted;
+    bool asks;            /* for an approval, or which of two journals or instances is right */
+    int owner;            /* the node of the last grant */
+    unsigned maintenance; /* bit set of nodes */
+    unsigned forbidden;   /* nodes to which the policy's own guards allow no failover */
+    bool guard_waits;     /* a guard of a failover counts down a time */
+    enum group_answer
+        own_health; /* of the owner, by the policy's own `health`; UNSURE without one */
+    struct promise_move {
+        int64_t id, began_ms;
+        enum group_move_kind kind; /* GROUP_MOVE_NONE: there is none */
+        int from, target, remediation;
+        bool by_operator;
+    } move;
+    struct promise_step {
+        int64_t id, began_ms; /* id 0: no step runs */
+        enum group_step_kind kind;
+        int node, action;
+    } step;
+};
+
+/* What batond tells people. All but the headline is news since the last report. */
+struct promise_report {
+    bool says_down;    /* the headline says that the service is or may be down */
+    int messages;      /* other than about planned work */
+    bool resolved;     /* a message has called a failure resolved */
+    int64_t outage_ms; /* time that the history has gained as an outage, or as unknown */
+};
+
+struct promise;
+
+/* Borrows `sim`. Free the result with memory_free. */
+struct promise *promise_new(const struct sim *sim);
+
+/* Call when a controller starts, and after each reload. */
+void promise_set_policy(struct promise *p, const struct policy_table *table);
+
+/* Call before each fault, repair or command of the scenario. */
+void promise_note_action(struct promise *p);
+void promise_note_trace(struct promise *p, const struct sim_trace *trace);
+void promise_note_probe(
+    struct promise *p, int node, int probe, enum group_outcome outcome, int64_t took_ms);
+
+/* Runs the checks of "never none" and "no harm". Call after each change of the world or `status`.
+ */
+void promise_observe(struct promise *p, const struct promise_status *status);
+
+/* Runs the checks of the truth. */
+void promise_check_report(struct promise *p, const struct promise_report *report);
+
+/* True while the service is down, and can be had. */
+bool promise_is_service_owed(const struct promise *p);
+
+const struct promise_result *promise_get_result(const struct promise *p);
+
+#endif

@@ -1,0 +1,126 @@
+/* Says on which nodes the service can be had without a person. In doubt it says no, so that a check
+ * never demands what "never two" forbids. */
+#include "internal.h"
+
+#include <string.h>
+
+static bool is_in_maintenance(const struct promise *p, int node)
+{
+    return (p->status.maintenance >> node & 1) != 0;
+}
+
+/* A node is clear once the controller has seen it idle, or has started the service elsewhere. */
+static void update_clear(struct promise *p, int node)
+{
+    struct promise_node *n = &p->node[node];
+    const struct promise_step *step = &p->status.step;
+    bool is_paused = p->status.wanted == GROUP_WANT_PAUSED;
+    bool may_run = n->can.has_instance || node == p->status.owner || p->sim->node[node].old.exists;
+    bool starts_elsewhere = p->running.holds && step->id != 0 && step->kind == GROUP_STEP_START;
+
+    period_set(
+        p, &n->idle,
+        p->running.holds && n->can.can_stop && !may_run && !is_paused && step->id == 0);
+    if (may_run || is_paused) {
+        n->is_clear = false;
+    } else if (has_lasted(p, n->idle, ANSWER_MS) || starts_elsewhere) {
+        n->is_clear = true;
+    }
+    n->is_spared = is_in_maintenance(p, node) && (n->is_spared || n->is_clear);
+}
+
+static bool would_fence_work(const struct promise *p, int level, int node)
+{
+    const struct group_action_rules *fence = &p->policy.rules.fence[level];
+    const struct sim_node *server = &p->sim->node[node];
+
+    if (level + 1 == p->policy.rules.self_fence) {
+        bool is_armed = node == p->status.owner && server->watcher.was_seen;
+
+        return is_armed && (server->system != SIM_WINDOWS || !server->on);
+    }
+    if (strcmp(fence->name, SIM_LEVEL_ARP) == 0 || strcmp(fence->name, SIM_LEVEL_SHARE) == 0) {
+        return !server->on || server->hung;
+    }
+    return !fence->is_fence_hook || !sim_lacks_hook(&p->sim->hooks, "fence");
+}
+
+static bool can_fence(const struct promise *p, int node)
+{
+    bool needs_person =
+        is_in_maintenance(p, node) || p->sim->node[node].old.exists || node == p->sim->home;
+    bool is_broken = p->sim->fence != SIM_FENCE_WORKS || p->sim->n_injected > 0;
+
+    if (needs_person || is_broken || !p->node[node].silent.holds) {
+        return false;
+    }
+    for (int level = 0; level < p->policy.rules.n_fences; level++) {
+        if (would_fence_work(p, level, node)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The group is neither paused nor stopped, no approval is pending, the journal is writable, and the
+ * controller has its network and a pool its quorum. */
+static bool may_act(const struct promise *p)
+{
+    const struct sim *sim = p->sim;
+    int place = sim->controller_place;
+    bool is_home_full = sim->home != GROUP_NOBODY && sim->node[sim->home].disk_full;
+    bool has_quorum = !sim_store_is_unavailable(sim) && !sim_store_is_cut_off(sim, place) &&
+                      ability_is_link_clean(sim, place, SIM_STORE);
+
+    if (p->status.wanted != GROUP_WANT_RUNNING || p->status.asks) {
+        return false;
+    }
+    if (sim->instance[place].disk_full || is_home_full || (sim->shared && !has_quorum)) {
+        return false;
+    }
+    return p->running.holds && ability_is_link_clean(sim, place, SIM_GATEWAY);
+}
+
+/* A running service needs a restart, which the policy may have removed or restricted. */
+static bool is_allowed(const struct promise *p, int node)
+{
+    if (node != p->status.owner) {
+        return (p->status.forbidden >> node & 1) == 0;
+    }
+    for (int i = 0; i < p->policy.rules.n_remediations; i++) {
+        if (promise_is_restart(p, i) && !p->policy.has_own_restart) {
+            return true;
+        }
+    }
+    return p->node[node].can.shows_defect;
+}
+
+static bool can_serve(const struct promise *p, int node)
+{
+    const struct ability *can = &p->node[node].can;
+
+    if (!can->can_start || 2 * can->start_ms > p->start_ms || is_in_maintenance(p, node) ||
+        !is_allowed(p, node)) {
+        return false;
+    }
+    for (int i = 0; i < p->sim->n_nodes; i++) {
+        if (i != node && !p->node[i].is_clear && !p->node[i].can.can_stop && !can_fence(p, i)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void takeover_update(struct promise *p)
+{
+    bool is_wanted = p->down.holds && may_act(p), can_be_had = false;
+
+    for (int i = 0; i < p->sim->n_nodes; i++) {
+        update_clear(p, i);
+    }
+    for (int i = 0; i < p->sim->n_nodes; i++) {
+        period_set(p, &p->node[i].candidate, is_wanted && can_serve(p, i));
+        can_be_had |= p->node[i].candidate.holds;
+    }
+    period_set(p, &p->owed, can_be_had);
+}

@@ -1,0 +1,161 @@
+#include "sim/world/ability.h"
+#include "base/names.h"
+#include "internal.h"
+
+static bool is_clean(const struct sim_link *link)
+{
+    return !link->cut && link->loss == 0 && link->delay_ms == 0;
+}
+
+bool ability_is_link_clean(const struct sim *sim, int a, int b)
+{
+    a = model_resolve_host(sim, a);
+    b = model_resolve_host(sim, b);
+    return is_clean(&sim->link[a][b]) && is_clean(&sim->link[b][a]);
+}
+
+static bool has_failing_stub(const struct sim *sim, int node, int kind)
+{
+    for (int i = 0; i < sim->n_stubs; i++) {
+        const struct sim_stub *stub = sim->stub[i];
+
+        if ((int)stub->kind == kind && stub->node == node && stub->code != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_command_fault(const struct sim *sim, int node)
+{
+    for (int i = 0; i < sim->n_injected; i++) {
+        if (sim->injected_faults[i].node == node || sim->injected_faults[i].node == GROUP_NOBODY) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool can_reach_clients(const struct sim *sim, int node)
+{
+    for (int i = 0; i < sim->n_addresses; i++) {
+        if (sim->address[i].stolen) {
+            return false;
+        }
+    }
+    return ability_is_link_clean(sim, SIM_NODE + node, SIM_CLIENT) &&
+           ability_is_link_clean(sim, SIM_NODE + node, SIM_GATEWAY);
+}
+
+static void assess_server(const struct sim *sim, int node, struct ability *a)
+{
+    const struct sim_node *at = &sim->node[node];
+    int place = SIM_NODE + node, controller = sim_daemon_host(sim_current_daemon(sim));
+    bool is_awake = !model_is_host_unresponsive(sim, place);
+    bool has_login = !at->locked && !at->disk_hangs && !at->old.exists;
+    bool reaches_share = ability_is_link_clean(sim, place, SIM_SHARE) && !at->share_cut;
+    bool has_ports = !at->ports_occupied && !at->hides_ports;
+    bool has_requirements =
+        !sim_is_requirement_down(sim, node) && !has_failing_stub(sim, node, SIM_STUB_PROBE);
+
+    a->is_reachable = is_awake && has_login && ability_is_link_clean(sim, controller, place);
+    a->is_silent = !is_awake || !model_is_link_up(sim, controller, place);
+    a->has_share = !sim->needs_share || (reaches_share && model_is_share_usable(sim, node));
+    a->has_defect = at->shuts_down || at->disk_full || !a->has_share;
+    a->has_job = at->packages_locked || sim->now_ms < at->upgrade_ms;
+    a->can_stop = a->is_reachable && reaches_share && !has_command_fault(sim, node);
+    a->can_start = a->can_stop && !a->has_defect && has_ports && has_requirements &&
+                   can_reach_clients(sim, node);
+    a->fails_check = has_failing_stub(sim, node, SIM_STUB_CHECK);
+}
+
+static bool is_worked_on(const struct sim *sim, int node, const struct sim_resource *r)
+{
+    bool is_restarted = r->job == SIM_JOB_STARTING && r->restarted_ms != 0;
+    bool is_upgraded =
+        !r->up && r->ending == SIM_ENDING_STOP && sim->now_ms < sim->node[node].upgrade_ms;
+
+    return report_shows_jobs(r) && (is_restarted || is_upgraded);
+}
+
+static bool has_port(const struct sim *sim, const struct sim_resource *r)
+{
+    int i = names_find(NAMES_OF(sim->inside->declaration, sim->inside->n_declarations), r->name);
+
+    return i >= 0 && sim->inside->declaration[i].port != 0;
+}
+
+/* True if a reload has added the resource, and it has never run. */
+static bool is_new(const struct sim *sim, const struct sim_resource *r)
+{
+    for (int node = 0; r->optional && node < sim->n_nodes; node++) {
+        const struct sim_node *at = &sim->node[node];
+        int i = names_find(NAMES_OF(at->resource, at->n_resources), r->name);
+
+        if (i >= 0 && at->resource[i].up_since_ms != 0) {
+            return false;
+        }
+    }
+    return r->optional;
+}
+
+static void assess_state(const struct sim *sim, int node, int index, struct ability *a)
+{
+    const struct sim_resource *r = &sim->node[node].resource[index];
+    bool moves = model_is_resource_movable(sim, r->name);
+    bool is_service = sim_is_service_resource(r->name);
+    bool is_excused = moves && is_worked_on(sim, node, r);
+    bool misbehaves = r->hung || r->slow || sim_has_errors(r) || r->orphaned || r->status_hangs;
+
+    a->has_instance |= moves && !sim_is_resource_stopped(r);
+    a->has_job |= r->job != SIM_JOB_NONE && r->job != SIM_JOB_LOOPING;
+    if (is_new(sim, r)) {
+        return;
+    }
+    a->has_defect |= misbehaves || (!r->up && !is_excused) || replica_is_suspended(sim, r);
+    a->shows_defect |= !r->up && (moves || is_service) && r->ending != SIM_ENDING_UNNOTICED;
+    a->is_worked_on |= is_excused;
+    a->has_services &= moves || (r->up && !misbehaves);
+    if (!is_service) {
+        return;
+    }
+    a->accepts |= r->up && !r->hung && !r->slow && (has_port(sim, r) || !moves);
+    a->hangs |= r->hung || r->slow;
+    a->up_ms = sim_max_ms(a->up_ms, r->up_since_ms);
+    if (a->failed < 0 && (!r->up || sim_has_errors(r))) {
+        a->failed = index;
+    }
+}
+
+static void assess_control(const struct sim *sim, const struct sim_resource *r, struct ability *a)
+{
+    bool resists = r->keeps_up || r->survives_kill || r->outside;
+    bool fails_to_start = r->keeps_down || r->uninstalled || r->loops || !sim_is_replica_current(r);
+    bool stays_broken = r->jammed || r->broken || r->slow || r->lacks_backend;
+    bool needs_restart = r->hung || r->missed_backend;
+
+    if (resists && !sim_is_resource_stopped(r)) {
+        a->can_stop = a->can_start = false;
+    }
+    if (fails_to_start || stays_broken || (needs_restart && !sim_is_managed(sim, r->name))) {
+        a->can_start = false;
+    }
+    a->start_ms = sim_max_ms(a->start_ms, r->queue_ms + r->start_ms);
+}
+
+struct ability ability_assess(const struct sim *sim, int node)
+{
+    struct ability a = {.failed = -1, .has_services = true};
+    bool has_address = sim->n_addresses == 0;
+
+    assess_server(sim, node, &a);
+    for (int i = 0; i < sim->node[node].n_resources; i++) {
+        const struct sim_resource *r = &sim->node[node].resource[i];
+
+        assess_state(sim, node, i, &a);
+        assess_control(sim, r, &a);
+        has_address |= r->up && sim_is_address_resource(r->name);
+    }
+    a.accepts &= has_address;
+    return a;
+}

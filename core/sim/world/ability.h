@@ -1,0 +1,38 @@
+/* What is true of a simulated node, and what it could do. The checks of the promises read this.
+ * Nothing here depends on a daemon's beliefs. */
+#ifndef BATON_SIM_WORLD_ABILITY_H
+#define BATON_SIM_WORLD_ABILITY_H
+
+#include "sim/world/sim.h"
+
+struct ability {
+    /* The server, as seen from the controller that has the group. A bad link makes it neither. */
+    bool is_reachable; /* commands get there and back without a delay */
+    bool is_silent;    /* it is off or frozen, or no packet gets there and back */
+    bool has_share;    /* it can write to the share, or the group has none */
+
+    /* The service as it is. */
+    bool has_instance; /* a resource that moves with the group is not stopped */
+    bool has_defect;   /* a resource is down or misbehaves, other than by somebody's work on it */
+    bool shows_defect; /* a status check would show a resource as down */
+    bool is_worked_on; /* somebody restarts or upgrades a resource, and a status check shows that */
+    bool has_job;      /* a resource is starting or stopping, or a package manager is at work */
+    bool accepts;      /* a service with a port responds, if only with an error */
+    bool hangs;        /* a service accepts connections, and does not respond */
+    int failed;        /* index of the first service that is down or responds with errors; or -1 */
+    int64_t up_ms;     /* when a service has last come up */
+
+    /* What Baton could achieve there. */
+    bool can_stop;     /* a stop would succeed, and could be confirmed */
+    bool can_start;    /* after a stop and a start, clients would be served */
+    bool has_services; /* the services that run on all nodes work */
+    bool fails_check;  /* a readiness check fails */
+    int64_t start_ms;  /* duration of the slowest start */
+};
+
+struct ability ability_assess(const struct sim *sim, int node);
+
+/* True if packets get from one host to the other and back, without loss or delay. */
+bool ability_is_link_clean(const struct sim *sim, int a, int b);
+
+#endif

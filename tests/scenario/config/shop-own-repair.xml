@@ -1,0 +1,16 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!-- A policy with a repair of its own. -->
+<baton>
+  <lua directory="../../../lua"/>
+  <hooks directory="../../../tests/scenario/config/hooks"/>
+  <group name="shop">
+    <resources>
+      <address ip="10.9.0.100/24" interface="eth0"/>
+      <unit name="shop.service" port="80" page="/health"/>
+    </resources>
+    <fence kind="hook"/>
+    <policy file="../../../tests/policy/own-repair.lua"/>
+    <node name="server01" address="10.9.0.1"><ssh/></node>
+    <node name="server02" address="10.9.0.2"><ssh/></node>
+  </group>
+</baton>
