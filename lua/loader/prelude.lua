@@ -416,7 +416,7 @@ return {
     probe = run_lua_probe,
     resource_status = check_node,
     housekeeping = function(_, node) return housekeeping.run(resources, node) end,
-    resource_start = make_step "start",
+    resource_start = make_step "start_in_order",
     resource_stop = make_step "stop",
     resource_kill = make_step "kill",
     sync = function(_, node, seconds) return require("resource_steps").sync(resources, node, seconds) end,

@@ -23,13 +23,23 @@ local function is_failing(observed)
     return observed.failed or observed.last == "failed"
 end
 
+-- A brief loss of the network fails all probes, and the login may be the first to pass again.
+local function explain_lost_contact(list, node)
+    local login = list.login and node[list.login]
+    if login and not login.unknown and login.last == "ok" and login.run == 1 and login.seen_for < CONNECT_TIME_MAX then
+        return node.name .. " has only just answered again: waiting for new probes"
+    end
+    return nil
+end
+
 -- Failures on all nodes ---------------------------------------------------------------------------------------
 
--- Returns true if the probe runs on more than one node, and `test(observed, node)` is true for each of them.
+-- Returns true if the probe runs on more than one node that answers, and `test(observed, node)` is true for each of
+-- them. A silent node fails every probe.
 local function is_true_everywhere(name, test)
     local probed = 0
     for _, node in ipairs(group.nodes) do
-        if not node[name].resting then
+        if not node[name].resting and node.silent == false then
             if not test(node[name], node) then
                 return false
             end
@@ -61,19 +71,14 @@ local function is_trusted(list, name)
     return not list.services[name] or list:is_probe_trusted(name)
 end
 
--- Returns true if the requirement fails on all nodes that answer. A silent node fails every probe.
+-- Returns true if the last run of the requirement has failed on all nodes, and one of these failures counts already.
 local function is_lost_everywhere(name)
-    local failing, is_confirmed = 0, false
-    for _, node in ipairs(group.nodes) do
-        if node.silent == false then
-            if node[name].last ~= "failed" then
-                return false
-            end
-            failing = failing + 1
-            is_confirmed = is_confirmed or node[name].failed
-        end
+    local is_confirmed = false
+    local function has_just_failed(observed)
+        is_confirmed = is_confirmed or observed.failed
+        return observed.last == "failed"
     end
-    return failing > 1 and is_confirmed
+    return is_true_everywhere(name, has_just_failed) and is_confirmed
 end
 
 -- Returns when the recovery from a requirement's outage ends: math.huge during the outage, nil if there is none.
@@ -136,13 +141,25 @@ function futility.track_outages(list)
     end
 end
 
-local function explain_full_share(list, node)
-    if not node.running or list:find_broken_resource(node) then
+local function has_broken_service(list, node)
+    for i in ipairs(list.judged) do
+        if list:is_broken(node, i) then
+            return true
+        end
+    end
+    return false
+end
+
+-- With `target`, a share does not count if that node has found room on it since, as under a quota for each client.
+local function explain_full_share(list, node, target)
+    if not node.running or has_broken_service(list, node) then
         return nil
     end
     for _, name in ipairs(list.shared_requirements) do
-        if list.probes[name].kind == "share" and node[name].last == "ok" and node[name].value == remote.NO_SPACE then
-            return "the share is full: " .. node[name].detail
+        local here, there = node[name], (target or node)[name]
+        local is_full = list.probes[name].kind == "share" and here.last == "ok" and here.value == remote.NO_SPACE
+        if is_full and (there.value == remote.NO_SPACE or there.seen_for > here.seen_for) then
+            return "the share is full: " .. here.detail
         end
     end
     return nil
@@ -252,7 +269,7 @@ function futility.explain_restart(list, node)
     if why or list:find_broken_resource(node) then
         return why
     end
-    return explain_full_disk(list, node)
+    return explain_full_disk(list, node) or explain_lost_contact(list, node)
 end
 
 --- Explains why a restart of a required service would not cure the failure of its probe.
@@ -291,7 +308,7 @@ end
 ---@return number? seconds  until the recovery from an outage ends
 function futility.explain_move(list, active, target)
     local why, seconds = futility.find_outage(list)
-    why = why or explain_full_share(list, active)
+    why = why or explain_full_share(list, active, target)
     if why then
         return why, seconds
     end
@@ -317,13 +334,18 @@ local function explain_shared_probe(active, target, name)
     return nil
 end
 
-local function has_broken_service(list, node)
-    for i in ipairs(list.judged) do
-        if list:is_broken(node, i) then
-            return true
+-- Returns the failed probes that speak against the service, and one that no longer does. A failed probe needs several
+-- passes to count as ok, but after the first it is no reason for a stop any more.
+local function split_failures(list, node)
+    local failing, passing = {}, nil
+    for _, name in ipairs(node.failed_probes) do
+        if node[name].last == "ok" then
+            passing = name
+        elseif name ~= list.login and not list.probes[name].warn_only then
+            table.insert(failing, name)
         end
     end
-    return false
+    return failing, passing
 end
 
 --- Explains why a failover would not cure what has failed on the active node.
@@ -334,15 +356,22 @@ end
 ---   that connect as clients do
 ---@return string?
 function futility.explain_failover(list, active, target, probes)
-    local failed, conflict = futility.drop_conflict_failures(list, active, active.failed_probes)
+    local failing, passing = split_failures(list, active)
+    local failed, conflict = futility.drop_conflict_failures(list, active, failing)
     local is_broken = has_broken_service(list, active)
+    local doubt = explain_lost_contact(list, active)
+    if passing and #failing == 0 then
+        doubt = ("%s may have recovered: the last %s probe did not fail"):format(active.name, passing)
+    end
+    if doubt and not is_broken then
+        return doubt
+    end
     local own = tables.find(list.own, function(name) return tables.contains(failed, name) end)
-    if own then
-        -- If the probe keeps failing on the target, that node becomes unhealthy.
-        local begins_on_target = target[own].ok and target[own].last == "failed"
-        if begins_on_target and not list:find_broken_resource(active) then
-            return format_failure_on_target(own, target)
-        end
+    -- If a probe keeps failing on the target, that node becomes unhealthy, or the failure counts as common.
+    local spreading = tables.find(failed, function(name) return target[name].ok and target[name].last == "failed" end)
+    if spreading and not list:find_broken_resource(active) then
+        return format_failure_on_target(spreading, target)
+    elseif own then
         return nil
     end
     local has_other_failure = is_broken or #failed > 1

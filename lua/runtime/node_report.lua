@@ -5,8 +5,11 @@ local resource       = require "resource"
 local resource_ports = require "resource_ports"
 local status_checker = require "status_checker"
 local status_request = require "status_request"
+local tables         = require "tables"
 
 local node_report = {}
+
+local PROVING_TIME = 5 -- seconds for which an added resource must have run before its failure counts
 
 local NODE_LINE_EVERY = 60 -- seconds between two checks of Baton's files, if a group has only addresses
 
@@ -104,36 +107,65 @@ local function find_new_addresses(list, node, report)
     end
 end
 
--- Marks the newly configured resources that are stopped, if all others run on the node.
+local new_runs = {} -- by name of a resource that has never worked: since when it runs without a restart
+
+-- A unit that crashes on a wrong configuration runs for a moment, so a new resource has worked only after a while.
+local function track_new(list, node, i, status)
+    local record, name = list:get_start_record(), list[i].name
+    local function has_not_passed(probe) return not node[probe].ok end
+    local run = new_runs[name]
+    if status.state ~= "running" or tables.find(list.probes_of[i], has_not_passed) then
+        new_runs[name] = nil
+    elseif not run or run.restarts ~= status.restarts then
+        new_runs[name] = { since = now(), restarts = status.restarts }
+    elseif now() - run.since >= PROVING_TIME then
+        record:update_new(name, nil)
+    end
+    local has_crashed = status.crashed or (status.restarts or 0) > 0
+    if has_crashed and not record:get_new_failure(i) then
+        record:update_new(name, status.detail or "it has crashed")
+    end
+end
+
+local function make_added_status(list, node, i, status)
+    local failure = list:get_start_record():get_new_failure(i)
+    local detail = failure or "added to the configuration, not started yet"
+    local other = list:find_conflicting_node(node, i)
+    if other then
+        detail = ("%s: it may still run on %s"):format(detail, other.name)
+    end
+    return { state = status.state, added = true, crashed = failure ~= nil, restarts = status.restarts, detail = detail }
+end
+
+-- Marks the newly configured resources that don't work yet, if the service can run without them.
 local function mark_added(list, node, report)
-    local added = list.added[node]
-    local stopped = {}
+    local added, record = list.added[node], list:get_start_record()
+    local missing = {}
     local serves = false
     local has_gap = report.listener ~= nil
     for i, r in ipairs(list) do
         local state = report[i].state
+        local is_new = record.new[r.name] and node.owns_group and state ~= "unknown"
+        if is_new then
+            track_new(list, node, i, report[i])
+        end
         if state ~= "stopped" and state ~= "unknown" then
             added[i] = nil
         end
-        if state == "running" then
+        local has_failed = is_new and record:get_new_failure(i)
+        if state == "running" and not has_failed then
             serves = serves or r.exclusive
             report[i].added = report[i].awaits_move
-        elseif state == "stopped" and added[i] then
-            table.insert(stopped, i)
+        elseif is_new or (state == "stopped" and added[i]) then
+            table.insert(missing, i)
         else
             has_gap = true
         end
     end
-    if has_gap or not serves then
-        return
-    end
-    for _, i in ipairs(stopped) do
-        local detail = "added to the configuration, not started yet"
-        local other = list:find_conflicting_node(node, i)
-        if other then
-            detail = ("%s: it may still run on %s"):format(detail, other.name)
+    for _, i in ipairs(missing) do
+        if record:is_dispensable(i) or (serves and not has_gap) then
+            report[i] = make_added_status(list, node, i, report[i])
         end
-        report[i] = { state = "stopped", added = true, detail = detail }
     end
 end
 
@@ -217,7 +249,7 @@ end
 -- Returns true if the same statuses would give the same report again.
 local function is_repeatable(list, node, report)
     local has_changing_field = report.age or #report.unproven_probes > 0 or next(list.added[node])
-    return report.shows_watcher and not has_changing_field
+    return report.shows_watcher and not has_changing_field and not next(list:get_start_record().new)
 end
 
 -- Turns the result of a status checker into a NodeStatus. Waits.

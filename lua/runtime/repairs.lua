@@ -14,6 +14,8 @@ local repairs = {}
 
 local MOUNT = script_file "resource/mount.sh"
 
+local PROOF_WAIT  = 12 -- seconds until the status checks have seen an added resource work
+local LAST_RESORT = 60 -- seconds after a failover was due; by then it is not going to come
 local NOT_MOUNTED = 2 -- the value of probe.share if the share is not mounted
 
 -- Describes the probes that a failed resource still fails, or returns nil.
@@ -85,15 +87,39 @@ local function make_address_repair(list, spec)
     }
 end
 
--- Returns the index of the first newly configured resource that can now be started on the node, or nil.
-local function find_added(list, node)
-    for i in ipairs(list) do
-        local is_pending = list:get_condition(node, i) == "pending" and list.added[node][i]
+-- Returns the index of the first newly configured resource from `first` on that can now be started, or nil.
+local function find_added(list, node, first)
+    for i = first, #list do
+        local is_added = list.added[node][i] or list:get_start_record().new[list[i].name]
+        local is_pending = list:get_condition(node, i) == "pending" and is_added
         if is_pending and not list:find_conflicting_node(node, i) then
             return i
         end
     end
     return nil
+end
+
+local function has_failed_resource(list, node)
+    for i in ipairs(list.judged) do
+        if list:get_condition(node, i) == "failed" then
+            return true
+        end
+    end
+    return false
+end
+
+-- A resource that has failed before may crash again in a moment, so its start counts only once it has worked. Waits.
+local function start_added(list, i, node, seconds)
+    local record = list:get_start_record()
+    local done, why = resource_steps.start(list, i, node, seconds)
+    local ends = now() + PROOF_WAIT
+    while done and record:get_new_failure(i) do
+        if now() >= ends then
+            return false, record:get_new_failure(i)
+        end
+        sleep(1)
+    end
+    return done, why
 end
 
 -- Returns a remediation that starts newly configured resources on the active node, without restarting the others.
@@ -103,8 +129,8 @@ local function make_added_start(list)
         seconds = math.max(seconds, r.start_timeout or resource.DEFAULT_TIMEOUT)
     end
     local function is_due(node)
-        local i = find_added(list, node)
-        if i then
+        local i = find_added(list, node, 1)
+        if i and not has_failed_resource(list, node) then
             return true, list[i].name .. " was added to the configuration"
         end
         return false, "no resource was added"
@@ -112,14 +138,16 @@ local function make_added_start(list)
     local function run(node)
         local done = true
         local why
-        while done and find_added(list, node) do
-            done, why = resource_steps.start(list, find_added(list, node), node)
+        local i = find_added(list, node, 1)
+        while done and i do
+            done, why = start_added(list, i, node, seconds)
+            i = find_added(list, node, i + 1)
         end
         return done, why
     end
     return {
-        on = "active", attempts = 3, within = math.max(60, 3 * seconds), when = is_due,
-        run = action { name = "start added resources", deadline = seconds, run = run },
+        on = "active", attempts = 3, within = math.max(60, 3 * (seconds + PROOF_WAIT)), when = is_due,
+        run = action { name = "start added resources", deadline = seconds + PROOF_WAIT, run = run },
     }
 end
 
@@ -143,17 +171,34 @@ end
 -- By built-in repair: a function that appends the remediations for this group to `items`.
 local BUILTIN = {}
 
+-- Holds a restart back until a failed resource has waited for a move in vain.
+local function make_last_resort(list, restart)
+    local is_due, delay = restart.when, list.settings.fail_after + LAST_RESORT
+    restart.attempts, restart.last_resort = 1, true
+    function restart.when(node, ...)
+        if node.healthy ~= false or not has_failed_resource(list, node) then
+            return false, "nothing to restart"
+        elseif node.health_for < delay then
+            return false, "a move comes before a restart", delay - node.health_for
+        end
+        return is_due(node, ...)
+    end
+end
+
 function BUILTIN.restart(list, given, items)
     local spec = tables.merge({ attempts = 1, within = 600, deadline = list.restart_deadline }, given)
-    if spec.attempts == 0 then
-        return
-    end
+    local first = #items + 1
     if next(list.services) then
-        list.restarts_services = true
+        list.restarts_services = spec.attempts > 0
         table.insert(items, service_repairs.make_restart(list, spec))
     end
     if list:has_data_writer() then
         table.insert(items, make_restart(list, spec))
+    end
+    if spec.attempts == 0 then
+        for i = first, #items do
+            make_last_resort(list, items[i])
+        end
     end
 end
 

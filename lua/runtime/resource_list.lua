@@ -36,6 +36,7 @@ local SERVICE_RESTART = 30 -- seconds for the restart of a required service, wit
 ---@field names table<string, true>    the names by which the configuration may refer to the resources
 ---@field other_ports table<integer, true>  the ports of requirements
 ---@field stays_off string?  why no node is to be switched on after a fence
+---@field has_own_restart? boolean  the policy's own conditions decide on a restart
 ---@field added table<Node, table<integer, true>>  the resources that were configured after the service's start
 ---@field start_expires table<Node, number>  when the last request to add an address expires
 ---@field cache table<Node, CacheTimes>
@@ -278,7 +279,7 @@ end
 function List:explain_unstartable_resource(node)
     for i, r in ipairs(self) do
         local _, obstacle = self.host.get_report(node, i)
-        if obstacle then
+        if obstacle and not self:get_start_record():is_dispensable(i) then
             return ("%s can't be started: %s"):format(r.name, obstacle)
         end
     end

@@ -42,8 +42,18 @@ function resource_steps.start(list, i, node, timeout)
     list:invalidate_status(node)
     if done == false then
         permit.invalidate(node) -- systemd may still have the condition of a drop-in that somebody has deleted.
+        record:update_new(list[i].name, why or "its start has failed")
     end
     return done, why
+end
+
+--- Like `start`, as a step of the whole service's start. That does not depend on a resource that has never worked; the
+--- repair "start added resources" starts it afterwards.
+function resource_steps.start_in_order(list, i, node, timeout)
+    if list:get_start_record():is_dispensable(i) then
+        return true, "left for later, because it has never worked"
+    end
+    return resource_steps.start(list, i, node, timeout)
 end
 
 local function run_stop(list, stop, i, node, timeout)

@@ -29,6 +29,8 @@ local NOT_HASHED = tables.to_set { "every", "quiet_every", "fall", "rise", "on",
 ---@class StartRecord
 ---@field old table<Node, OldResources>  only for nodes whose resources differ from the current configuration
 ---@field passed table<string, integer>  the hash of each probe that has passed on some node
+---@field new table<string, string|true>  by name: the added resources that have never worked; a string says why the
+---   last start has failed
 ---@field recovery_ends table<string, number>  by requirement: when its outage recovery ends; math.huge in an outage
 ---@field outages table<string, integer|true>  `recovery_ends` in its saved form: a wall time, or true for math.huge
 ---@field leases table<string, Lease>  the self-fencing leases, by node name
@@ -186,9 +188,25 @@ function Record:restore_old_resources(saved, node)
     self.old[node] = old_resources.new(self, node, entries, make_entries(self.today))
 end
 
+-- A resource is new only if all earlier ones are still there. Otherwise it may be one of those under another name.
+function Record:restore_new(saved)
+    local was_listed = tables.to_set(tables.list_field(saved.today, "name"))
+    local is_listed = tables.to_set(tables.list_field(self.today, "name"))
+    local was_new = saved.new or {}
+    local has_removal = tables.find(saved.today, function(r) return not is_listed[r.name] and not was_new[r.name] end)
+    for _, r in ipairs(self.today) do
+        if was_listed[r.name] then
+            self.new[r.name] = was_new[r.name]
+        elseif not has_removal then
+            self.new[r.name] = true
+        end
+    end
+end
+
 function Record:restore(saved)
     signing.restore_key(saved.signing_key)
     self.is_restored = true
+    self:restore_new(saved)
     for disk, name in pairs(saved.only_copy) do
         self.only_copy[disk] = find_current_name(saved, name)
     end
@@ -231,7 +249,7 @@ end
 function start_record.open(list, host)
     local self = setmetatable({ list = list, host = host, today = snapshot_resources(list), old = {},
         passed = {}, recovery_ends = {}, outages = {}, leases = {}, power = {},
-        share_boots = {}, only_copy = {} }, Record)
+        share_boots = {}, only_copy = {}, new = {} }, Record)
     local text = host.read_start_record()
     if text then
         self:restore(decode_record(text))
@@ -252,7 +270,7 @@ function Record:save()
     self.host.write_start_record(to_base64(serial.encode {
         version = VERSION, today = self.today, nodes = nodes, passed = self.passed, outages = self.outages,
         leases = self.leases, power = self.power, share_boots = self.share_boots, only_copy = self.only_copy,
-        signing_key = signing.get_key() }))
+        new = self.new, signing_key = signing.get_key() }))
 end
 
 --- Waits until the policy's persistent state is durable in the journal, which it usually is already.
@@ -338,6 +356,33 @@ function Record:is_result_current(node, name)
     end
     local loaded_for = now() - self.list.loaded_at
     return node[name].seen_for + 0.0005 < loaded_for -- Half a millisecond covers rounding errors.
+end
+
+--- Records what has become of an added resource that has never worked. Does nothing for any other.
+---@param name string
+---@param failure? string  why it has failed; nil: it works
+function Record:update_new(name, failure)
+    if self.new[name] and self.new[name] ~= failure then
+        self.new[name] = failure
+        self:save()
+    end
+end
+
+--- Returns true if the service runs without resource `i`: it has never worked, and nor has any that starts after it.
+function Record:is_dispensable(i)
+    for later = i, #self.list do
+        if not self.new[self.list[later].name] then
+            return false
+        end
+    end
+    return i > 1
+end
+
+--- Returns why the last start of resource `i` has failed, if it was added and has never worked.
+---@return string?
+function Record:get_new_failure(i)
+    local failure = self.new[self.list[i].name]
+    return failure ~= true and failure or nil
 end
 
 --- Records that a probe has passed.

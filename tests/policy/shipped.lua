@@ -14,7 +14,7 @@ local function load_policy(file, options)
     host.node "server01"
     host.node "server02"
     local spec, list = host.load("policies/" .. file)
-    local record = { old = {}, recovery_ends = {}, inherited = {} }
+    local record = { old = {}, recovery_ends = {}, inherited = {}, new = {} }
     function record:set_recovery_end(name, ends) self.recovery_ends[name] = ends end
     list.get_start_record, list.has_ever_passed = function() return record end, function() return true end
     -- In place of the engine: every resource runs, and only its probes judge it.
@@ -76,8 +76,8 @@ test("postfix: tunable down to fractions of a second", function()
     local _, policy = postfix { every = 0.2, fall = 2, rise = 1, timeout = 0.5, restarts = 0, fence = "hook",
         smtp_port = 2525, failback = false }
     equal({ policy.probes.smtp.every, policy.probes.smtp.fall, policy.probes.smtp.port }, { 0.2, 2, 2525 })
-    equal({ #policy.remediation, #policy.transitions, #policy.fence }, { 5, 3, 1 })
-    equal(policy.remediation[3].on, "any")
+    equal({ #policy.remediation, #policy.transitions, #policy.fence }, { 6, 3, 1 })
+    equal(policy.remediation[4].on, "any")
 end)
 
 test("postfix: cold standby starts the address before the services", function()

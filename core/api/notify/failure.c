@@ -79,7 +79,10 @@ static void note_writers(json_t *incident, const struct group *g)
     int count = 0;
 
     for (const struct group_node *node = g->node; node < g->node + g->n_nodes; node++) {
-        if (may_write_data(g, node)) {
+        int index = (int)(node - g->node);
+        bool is_alive = group_is_node_reachable(g, index) || group_is_witnessed(g, index);
+
+        if (is_alive && may_write_data(g, node)) {
             names_append(names, sizeof names, node->name);
             has_share |= node->status.has_share;
             count++;

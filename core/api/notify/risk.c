@@ -22,6 +22,14 @@ static const json_t *find_loss(const json_t *status, const char *server)
     return last != NULL ? last : incident_find_problem(status, "standby-lost", server);
 }
 
+/* An unrepaired standby is still checked, and a failover may try it. So that mark hides nothing. */
+static const json_t *find_impairment(const json_t *status, const char *server)
+{
+    const json_t *loss = find_loss(status, server);
+
+    return has_text(loss, "item", "unrepaired") ? NULL : loss;
+}
+
 /* The loss of a standby worsens when the server stops answering. */
 static bool is_silent(const json_t *status, const char *server)
 {
@@ -105,11 +113,13 @@ static void add_problem(
 {
     const char *group = json_text_at(status, "name"), *cause = json_text_at(problem, "cause");
     const char *server = json_text_at(problem, "subject");
-    const json_t *loss = find_loss(status, server);
+    const json_t *loss = find_impairment(status, server);
     char key[GROUP_TEXT_MAX];
     json_t *incident, *tracked;
 
-    if (loss == NULL) {
+    if (has_text(problem, "item", "unrepaired")) {
+        snprintf(key, sizeof key, "unrepaired");
+    } else if (loss == NULL) {
         snprintf(
             key, sizeof key, "%s %s", json_text_at(problem, "code"), json_text_at(problem, "item"));
     } else if (problem == loss) {
@@ -146,7 +156,8 @@ static bool is_checked(
     if (checks != NULL && readiness_summary(checks).asked < readiness_count(checks)) {
         return false;
     }
-    return is_as_wanted && !controller_is_busy(controller) && find_loss(status, server) == NULL &&
+    return is_as_wanted && !controller_is_busy(controller) &&
+           find_impairment(status, server) == NULL &&
            incident_find_problem(status, "checking", NULL) == NULL &&
            incident_find_problem(status, "maintenance", server) == NULL;
 }

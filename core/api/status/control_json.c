@@ -155,6 +155,9 @@ static json_t *resources_to_json(
             set_integer(object, "for_ms", compute_age_ms(moment, resource->condition.since_ms));
         }
         set_string(object, "detail", resource->status.detail);
+        if (resource->status.added && resource->status.crashed) {
+            set_member(object, "never_worked", json_true());
+        }
         if (resource->status.outside && resource->status.state != GROUP_RESOURCE_STOPPED) {
             set_member(object, "outside", json_true());
         }
@@ -386,6 +389,18 @@ static json_t *failback_to_json(const struct moment *moment, const struct contro
         (json_int_t)(at_ms - moment->now_ms));
 }
 
+static json_t *held_move_to_json(const struct controller *controller)
+{
+    const struct controller_verdict *held = controller_find_held_move(controller);
+
+    if (held == NULL) {
+        return json_null();
+    }
+    return json_sprintf(
+        "A %s waits, because %s", held->to == FSM_FAILING_BACK ? "failback" : "planned move",
+        held->why);
+}
+
 static json_t *policy_to_json(const struct controller *controller)
 {
     const struct policy *policy = controller_policy(controller);
@@ -505,6 +520,8 @@ json_t *control_json_status(const struct controller *controller, struct world *w
     set_boolean(object, "paused", group->wanted == GROUP_WANT_PAUSED);
     set_boolean(object, "stopped", group->wanted == GROUP_WANT_STOPPED);
     set_boolean(object, "has_fence", group->rules.n_fences > 0);
+    set_boolean(object, "pause_imposed", group->is_pause_imposed);
+    set_member(object, "move_waits", held_move_to_json(controller));
     set_member(object, "failback", failback_to_json(&moment, controller));
     if (group->wanted == GROUP_WANT_PAUSED) {
         set_string(object, "paused_why", group->wanted_why);

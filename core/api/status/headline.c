@@ -69,10 +69,11 @@ static void describe_service(const json_t *group, struct headline *headline)
         APPEND(headline->state, "runs TWICE, on %s", names);
     } else if (member_equals(group, "serves", "yes")) {
         APPEND(headline->state, "runs on %s", get_string(group, "served_by"));
-    } else if (member_is_true(group, "partial")) {
-        APPEND(headline->state, "works only in part");
     } else {
         APPEND(headline->state, "%s DOWN", member_equals(group, "serves", "no") ? "is" : "may be");
+        if (member_is_true(group, "partial")) {
+            APPEND(headline->state, "in part");
+        }
         if (down_ms >= 1000) {
             APPEND(
                 headline->state, "for %s",
@@ -98,6 +99,9 @@ static void add_failback(const json_t *group, struct headline *headline)
     struct tm local;
     int64_t at_ms;
 
+    if (is_calm && has_text(group, "move_waits")) {
+        APPEND(headline->text, "%s.", get_string(group, "move_waits"));
+    }
     if (is_calm && !member_equals(target, "status", "unknown") &&
         datetime_parse_rfc3339(get_string(failback, "at"), &at_ms)) {
         strftime(at, sizeof at, "%H:%M:%S %Z", localtime_r(&(time_t){at_ms / 1000}, &local));

@@ -297,6 +297,7 @@ void problem_find_lost_standbys(const json_t *group, json_t *problems)
             describe_impaired(group, node, &problem);
             problem_add(problems, &problem);
         } else if (has_text(node, "unrepaired")) {
+            problem.item = "unrepaired";
             describe_unrepaired(group, node, &problem);
             problem_add(problems, &problem);
         }

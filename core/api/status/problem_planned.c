@@ -59,7 +59,7 @@ void problem_describe_pause(const json_t *group, struct problem *problem)
 
 void problem_find_pause(const json_t *group, json_t *problems)
 {
-    struct problem problem = {.code = "paused", .planned = true};
+    struct problem problem = {.code = "paused", .planned = !member_is_true(group, "pause_imposed")};
 
     if (member_is_true(group, "paused")) {
         problem_describe_pause(group, &problem);

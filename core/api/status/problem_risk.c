@@ -79,6 +79,28 @@ static void find_outside_instances(const json_t *group, const json_t *node, json
     }
 }
 
+static void find_failed_additions(const json_t *group, const json_t *node, json_t *problems)
+{
+    const json_t *resource;
+    size_t i;
+
+    json_array_foreach(json_object_get(node, "resources"), i, resource)
+    {
+        if (member_is_true(node, "owns_group") && member_is_true(resource, "never_worked")) {
+            struct problem problem = {
+                .code = "added-resource", .item = get_string(resource, "name")};
+
+            APPEND(
+                problem.cause, "The new resource %s does not start on %s: %s.", problem.item,
+                get_string(node, "name"), get_string(resource, "detail"));
+            APPEND(
+                problem.advice, "Repair it, or remove it from the group %s. Then: baton reload",
+                get_string(group, "name"));
+            problem_add(problems, &problem);
+        }
+    }
+}
+
 /* A failover would skip a standby whose health is unknown. */
 static void find_unknown_health(const json_t *group, const json_t *node, json_t *problems)
 {
@@ -271,6 +293,7 @@ void problem_find_risks(const json_t *group, json_t *problems)
             find_unknown_status(group, node, problems);
             find_unarmed_fence(group, node, problems);
             find_outside_instances(group, node, problems);
+            find_failed_additions(group, node, problems);
             find_unknown_health(group, node, problems);
         }
     }

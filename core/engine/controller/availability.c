@@ -207,8 +207,6 @@ static void track_outage(struct controller *c, const struct controller_service *
     if (g->wanted == GROUP_WANT_STOPPED) {
         a->served_ms = g->now_ms;
         a->is_measured = false;
-    } else if (service->is_partial && !a->down) {
-        track_answer(c, service->node);
     } else if (a->level == SERVICE_UP) {
         track_beginning(c, service);
     } else if (answers_in_doubt && !a->down && !a->is_failing) {

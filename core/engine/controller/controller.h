@@ -218,7 +218,7 @@ struct controller_service {
     enum controller_service_level level;
     int node;                     /* the node that is closest to serving, or GROUP_NOBODY */
     char why[2 * GROUP_TEXT_MAX]; /* reason for the service's health level; "" for SERVICE_UP */
-    bool is_partial; /* SERVICE_IN_DOUBT: one port of the service fails, while another one works */
+    bool is_partial;              /* one port of the service fails, while another one works */
 };
 
 /* Determines whether clients are being served; see service.c for the rule. */
@@ -253,10 +253,13 @@ struct controller_verdict {
     int node;
     enum fsm_state from, to;
     enum group_answer answer; /* result of the transition's guard */
+    bool awaits_readiness;    /* a readiness check has overruled the guard */
     int64_t again_ms;
     char why[GROUP_TEXT_MAX];   /* the reason that the transition's guard gave */
     char legal[GROUP_TEXT_MAX]; /* why the engine refused the move, or "" */
 };
+/* Returns a failback or planned move that waits for a readiness check, or NULL. */
+const struct controller_verdict *controller_find_held_move(const struct controller *controller);
 int controller_get_verdicts(
     const struct controller *controller, struct controller_verdict *why, int max);
 

@@ -45,34 +45,54 @@ static void evaluate_health(struct controller *c)
     }
 }
 
-/* Returns true if a remediation has begun, which ends the evaluation. */
+/* Proposes the remediation if the policy wants it. Returns true if it has begun. */
+static bool propose_remediation(struct controller *c, int node, int remediation)
+{
+    struct policy_verdict verdict;
+    struct group_event event;
+
+    if (group_check_remediation(c->group, node, remediation, NULL) != BATON_OK) {
+        return false;
+    }
+    policy_evaluate_remediation(c->policy, remediation, node, &verdict, NULL);
+    schedule_reevaluation(c, &verdict);
+    if (verdict.answer != GROUP_YES) {
+        return false;
+    }
+    event = controller_make_event(c, GROUP_EV_REMEDIATION);
+    event.u.remediation.node = node;
+    event.u.remediation.remediation = remediation;
+    event.u.remediation.why = verdict.why;
+    return controller_handle_event(c, &event, NULL) == BATON_OK;
+}
+
+/* Tries the remediations that have attempts left. Returns true if one has begun. */
 static bool evaluate_remediations(struct controller *c)
 {
-    int node, remediation;
+    for (int node = 0; node < c->group->n_nodes; node++) {
+        for (int i = 0; i < c->group->rules.n_remediations; i++) {
+            bool is_spent = node == c->group->owner && group_is_repair_spent(c->group, node, i);
 
-    for (node = 0; node < c->group->n_nodes; node++) {
-        for (remediation = 0; remediation < c->group->rules.n_remediations; remediation++) {
-            struct policy_verdict verdict;
-            struct group_event event;
-
-            if (group_check_remediation(c->group, node, remediation, NULL) != BATON_OK) {
-                continue;
-            }
-            policy_evaluate_remediation(c->policy, remediation, node, &verdict, NULL);
-            schedule_reevaluation(c, &verdict);
-            if (verdict.answer != GROUP_YES) {
-                continue;
-            }
-            event = controller_make_event(c, GROUP_EV_REMEDIATION);
-            event.u.remediation.node = node;
-            event.u.remediation.remediation = remediation;
-            event.u.remediation.why = verdict.why;
-            if (controller_handle_event(c, &event, NULL) == BATON_OK) {
+            if (!is_spent && propose_remediation(c, node, i)) {
                 return true;
             }
         }
     }
     return false;
+}
+
+/* Tries the owner's other remediations again. They take turns, so that a slow one blocks none. */
+static void repeat_remediations(struct controller *c)
+{
+    const struct group *g = c->group;
+
+    for (int turn = 1; turn <= g->rules.n_remediations && g->owner != GROUP_NOBODY; turn++) {
+        int i = (g->move.remediation + turn) % g->rules.n_remediations;
+
+        if (group_is_repair_spent(g, g->owner, i) && propose_remediation(c, g->owner, i)) {
+            return;
+        }
+    }
 }
 
 /* Returns true, with an explanation, if the policy has or may have a reason to leave `node`. Such a
@@ -137,6 +157,28 @@ static bool propose_move(struct controller *c, struct controller_verdict *why)
     return false;
 }
 
+/* Holds back a failback or planned move to a node that is not ready. A failover never waits. */
+static void apply_readiness(const struct controller *c, struct controller_verdict *why)
+{
+    const struct group *g = c->group;
+    bool is_coming = why->to == FSM_FAILING_BACK && why->again_ms != GROUP_NEVER_MS;
+    bool is_wanted = why->answer == GROUP_YES || is_coming;
+
+    why->awaits_readiness = false;
+    if (g->rules.transition[why->transition].on == FSM_PROMOTE || !is_wanted) {
+        return;
+    }
+    if (readiness_loop_find_failure(c, why->node, why->why)) {
+        why->awaits_readiness = true;
+    } else if (why->answer == GROUP_YES && readiness_loop_is_starting(c)) {
+        snprintf(why->why, sizeof why->why, "the readiness checks have not run yet");
+    } else {
+        return;
+    }
+    why->answer = GROUP_NO;
+    why->again_ms = GROUP_NEVER_MS;
+}
+
 static struct controller_verdict *evaluate_guard(struct controller *c, int transition, int node)
 {
     struct controller_verdict *why = &c->why[c->n_why++];
@@ -166,6 +208,7 @@ static struct controller_verdict *evaluate_guard(struct controller *c, int trans
     if (why->from == FSM_ACTIVE && why->answer == GROUP_YES) {
         apply_reason(c, why);
     }
+    apply_readiness(c, why);
     return why;
 }
 
@@ -228,6 +271,7 @@ void evaluate_policy(struct controller *c)
     evaluate_health(c);
     if (!c->held && !evaluate_remediations(c)) {
         evaluate_guards(c);
+        repeat_remediations(c);
     }
 }
 
@@ -265,6 +309,16 @@ bool controller_explain_refusal(const struct controller *controller, char *text,
     }
     text_repair_utf8(text);
     return true;
+}
+
+const struct controller_verdict *controller_find_held_move(const struct controller *controller)
+{
+    for (int i = 0; i < controller->n_why; i++) {
+        if (controller->why[i].awaits_readiness) {
+            return &controller->why[i];
+        }
+    }
+    return NULL;
 }
 
 int controller_find_failback(const struct controller *controller, int64_t *at_ms)

@@ -362,6 +362,10 @@ void readiness_loop_start(struct controller *c);
 /* Runs the next round of checks quickly, because the configuration of a server may have changed. */
 void readiness_loop_hurry(struct controller *c);
 void readiness_loop_stop(struct controller *c);
+/* Returns true, with the reason, if `node` fails a check that the owner does not fail. */
+bool readiness_loop_find_failure(const struct controller *c, int node, char why[GROUP_TEXT_MAX]);
+/* Returns true until each check has run once. */
+bool readiness_loop_is_starting(const struct controller *c);
 void readiness_loop_handle_record(struct controller *c, const struct group_record *record);
 
 /* drill.c */

@@ -1,5 +1,5 @@
 /* Runs the readiness checks in rotation, to find out whether a move would work. The results go to
- * the group for its journal and hooks; no failover decision depends on them.
+ * the group for its journal and hooks; they hold back planned moves, but no failover.
  *
  * A changed result is accepted only after a second run confirms it, to ignore network glitches. No
  * checks run during a move, and the rotation runs one at a time on a node, so that they don't load
@@ -9,6 +9,7 @@
  * passes. So is any other failed check, once its node has recovered, and otherwise every 30 s. The
  * etcd checks are always repeated at that rate, since all groups share one query. */
 #include "base/memory.h"
+#include "base/text.h"
 #include "internal.h"
 
 #include <stdio.h>
@@ -357,6 +358,39 @@ void readiness_loop_stop(struct controller *c)
     memory_free(c->ready.confirmed);
     c->ready.checks = NULL;
     c->ready.confirmed = NULL;
+}
+
+static bool fails_on_owner(const struct controller *c, const char *name)
+{
+    for (int i = 0; i < readiness_count(c->ready.checks); i++) {
+        const struct readiness_item *item = readiness_get_item(c->ready.checks, i);
+
+        if (item->node == c->group->owner && strcmp(item->name, name) == 0) {
+            return item->outcome == GROUP_FAIL;
+        }
+    }
+    return false;
+}
+
+bool readiness_loop_find_failure(const struct controller *c, int node, char why[GROUP_TEXT_MAX])
+{
+    for (int i = 0; c->ready.checks != NULL && i < readiness_count(c->ready.checks); i++) {
+        const struct readiness_item *item = readiness_get_item(c->ready.checks, i);
+
+        if (item->node == node && item->outcome == GROUP_FAIL && !fails_on_owner(c, item->name)) {
+            snprintf(
+                why, GROUP_TEXT_MAX, "the check \"%s\" fails on %s", item->title,
+                c->group->node[node].name);
+            text_repair_utf8(why);
+            return true;
+        }
+    }
+    return false;
+}
+
+bool readiness_loop_is_starting(const struct controller *c)
+{
+    return c->ready.checks != NULL && !c->ready.reported;
 }
 
 void controller_check_readiness(struct controller *controller)

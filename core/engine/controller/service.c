@@ -219,16 +219,15 @@ static bool has_other_working_port(const struct controller *c, int node, int pro
     return false;
 }
 
-/* Returns the probe of a failed port while clients can use another port of the service, or -1. */
-static int find_failed_part(const struct controller *c, int node)
+/* Returns true if a port fails while clients can use another port of the service. */
+static bool works_in_part(const struct controller *c, int node)
 {
     const struct group *g = c->group;
     const struct group_node *n = &g->node[node];
-    int part = -1;
 
     for (int i = 0; i < g->rules.n_resources; i++) {
         if (g->rules.resource[i].address && !may_serve_without(g, n, i)) {
-            return -1;
+            return false;
         }
     }
     for (int i = 0; i < g->rules.n_probes && n->status.running == GROUP_YES; i++) {
@@ -236,26 +235,10 @@ static int find_failed_part(const struct controller *c, int node)
 
         if (is_client_probe(g, n, i) && (health->status != GROUP_OK || health->last != GROUP_OK) &&
             has_other_working_port(c, node, i)) {
-            part = part < 0 || health->last == GROUP_FAIL ? i : part;
+            return true;
         }
     }
-    return part;
-}
-
-static void assess_parts(const struct controller *c, struct controller_service *service)
-{
-    const struct group_node *n = &c->group->node[service->node];
-    int part = find_failed_part(c, service->node);
-
-    if (part >= 0) {
-        const struct group_health *health = &n->health.probe[part];
-
-        *service = (struct controller_service){.node = service->node, .is_partial = true};
-        add_finding(
-            service, SERVICE_IN_DOUBT, "On %s, %s %s%s", n->name, c->group->rules.probe[part].name,
-            health->last == GROUP_FAIL ? "does not work: " : "is not proven to work yet",
-            health->last == GROUP_FAIL ? health->detail : "");
-    }
+    return false;
 }
 
 /* Returns true if a probe of the service's ports has no result on the node. */
@@ -302,9 +285,8 @@ static void assess_node(const struct controller *c, int node, struct controller_
         }
     }
     assess_probes(c, false, service);
-    if (has_requirements && service->level != SERVICE_UP) {
-        assess_parts(c, service);
-    }
+    service->is_partial =
+        has_requirements && service->level != SERVICE_UP && works_in_part(c, node);
     assess_infrastructure(g, service);
     /* The probes that showed an outage are reset when a silent server answers again. */
     if (c->availability.down && c->availability.server == node && is_unprobed(g, n)) {

@@ -139,7 +139,7 @@ static void count_restarts(struct group *g, int node, int i, int restarts)
 {
     struct group_resource *r = &g->node[node].status.resource[i];
     bool looped = belief_is_crash_loop(g, node, i);
-    bool counts = r->status.state != GROUP_RESOURCE_UNKNOWN;
+    bool counts = r->status.state != GROUP_RESOURCE_UNKNOWN && !r->status.added;
 
     for (int k = 0; counts && k < restarts - r->status.restarts && k < GROUP_CRASH_LOOP; k++) {
         memmove(r->restart_ms, r->restart_ms + 1, sizeof r->restart_ms - sizeof r->restart_ms[0]);
@@ -315,7 +315,9 @@ void belief_invalidate_status(struct group *g, int node, const char *why)
 
 void belief_invalidate_node(struct group *g, struct group_effects *fx, int node)
 {
-    belief_apply(g, fx, node, EVIDENCE_PAUSE_ENDED);
+    if (g->node[node].maintenance.why[0] == '\0') { /* Nobody moves a service into maintenance. */
+        belief_apply(g, fx, node, EVIDENCE_PAUSE_ENDED);
+    }
     belief_invalidate_status(g, node, "no answer yet");
     g->node[node].status.met = false;
     g->node[node].status.failing_ms = 0;
@@ -406,6 +408,12 @@ static bool has_crashed(const struct group *g, int node)
     return i >= 0 && g->node[node].status.resource[i].condition.reported == CONDITION_ROW_CRASHED;
 }
 
+static bool is_owner_gone(const struct group *g)
+{
+    return g->owner != GROUP_NOBODY && !group_is_node_reachable(g, g->owner) &&
+           !group_is_witnessed(g, g->owner);
+}
+
 static void apply_status_reply(
     struct group *g, int node, const struct group_status *status, const char *detail)
 {
@@ -416,6 +424,9 @@ static void apply_status_reply(
     bool was_up = n->status.met && n->status.whole &&
                   group_find_resource(g, node, GROUP_RESOURCE_UNKNOWN) < 0;
 
+    if (is_first || n->status.belief != GROUP_MAY_RUN) {
+        n->status.may_be_rescued = n->status.running == GROUP_UNSURE || is_owner_gone(g);
+    }
     if (has_booted) {
         fencing_token_invalidate(g, node);
     }

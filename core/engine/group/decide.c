@@ -143,6 +143,16 @@ static bool has_lost_requirement(struct review *r)
     return probe >= 0 && admission_find_target(r->g, r->op->node) != GROUP_NOBODY;
 }
 
+/* The start of an added resource may hang, and must not hold up the repair of the others. */
+static bool fails_during_addition(struct review *r)
+{
+    bool was_working = r->op->was_whole && r->op->failed_probes == 0;
+    bool is_adding = r->op->step.kind == GROUP_STEP_REMEDIATION && r->starts &&
+                     group_find_resource(r->g, r->op->node, GROUP_RESOURCE_PENDING) >= 0;
+
+    return was_working && is_adding && condition_find(r->g, r->op->node, CONDITION_FAILED) >= 0;
+}
+
 static bool is_fence_due(struct review *r)
 {
     FORMAT_TEXT(r->why, "%s does not answer any more", r->n->name);
@@ -201,6 +211,7 @@ static const struct {
     { has_conflict,            operation_interrupt, NULL },
     { is_crash_loop,           operation_abort,     NULL },
     { has_lost_requirement,    operation_abort,     NULL },
+    { fails_during_addition,   operation_interrupt, "another resource has failed" },
     { is_fence_due,            operation_interrupt, NULL },
     { is_preempted,            operation_interrupt, NULL },
     /* clang-format on */
@@ -283,8 +294,7 @@ static void begin_move(
 
         FORMAT_TEXT(why, "%s does not serve: %s", owner->name, explain_lost_service(g));
         if (owner->status.failing_ms != 0 && !owner->failures.proven && !g->shadow) {
-            failures_count_start(
-                g, g->owner, false); /* The service has died soon after its start. */
+            failures_count_start(g, g->owner); /* The service has died soon after its start. */
         }
     }
     if (group_move_changes_owner(kind)) {

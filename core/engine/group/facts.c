@@ -59,9 +59,7 @@ static bool has_restart_failed(const struct group *g, int node)
         return false;
     }
     for (int i = 0; i < g->rules.n_remediations && n->status.failing_ms != 0; i++) {
-        if (!g->rules.remediation[i].on_any &&
-            n->failures.repairs[i] >= g->rules.remediation[i].attempts_max &&
-            g->now_ms - n->failures.first_repair_ms[i] < g->rules.remediation[i].within_ms) {
+        if (!g->rules.remediation[i].on_any && failures_is_at_limit(g, node, i)) {
             return true;
         }
     }
@@ -91,6 +89,37 @@ bool facts_is_only_unknown(const struct group *g, int node)
            group_is_node_reachable(g, node);
 }
 
+/* Returns true if the node has all addresses, and one of the other resources if there are any. */
+static bool may_have_clients(const struct group *g, int node)
+{
+    bool needs_service = false, has_service = false;
+
+    for (int i = 0; i < g->rules.n_resources; i++) {
+        bool is_present = g->node[node].status.resource[i].status.state != GROUP_RESOURCE_STOPPED;
+
+        if (!g->rules.resource[i].address) {
+            needs_service = true;
+            has_service |= is_present;
+        } else if (!is_present) {
+            return false;
+        }
+    }
+    return has_service || !needs_service;
+}
+
+bool facts_is_rescued(const struct group *g)
+{
+    for (int i = 0; i < g->n_nodes; i++) {
+        const struct group_node_status *status = &g->node[i].status;
+
+        if (i != g->owner && status->running == GROUP_YES && status->may_be_rescued &&
+            may_have_clients(g, i)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns true if an owner without a current status counts as serving during the move `intent`.
  * Another node's word counts until a failover is wanted, and can be completed by a fence. */
 static bool appears_to_serve(const struct group *g, const struct group_intent *intent, int node)
@@ -109,6 +138,10 @@ static bool appears_to_serve(const struct group *g, const struct group_intent *i
     }
     if (n->status.running != GROUP_UNSURE || !group_is_node_reachable(g, node)) {
         return false;
+    }
+    /* Only an answer of the owner's own resources shows that a rescued instance is the second. */
+    if (facts_is_rescued(g)) {
+        return g->rules.n_required == 0 && silence_is_service_answering(g, node);
     }
     return own == GROUP_UNSURE ? n->health.ok != GROUP_NO : own == GROUP_YES;
 }
@@ -155,13 +188,15 @@ static bool is_fenceable(const struct group *g, const struct group_intent *inten
     return n->status.belief == GROUP_MAY_RUN;
 }
 
-/* Returns true if a fence would hit a server on which a paused group still answers. */
-static bool would_hit_paused_group(const struct group *g, const struct situation *now)
+/* Returns true if a fence would hit a server in maintenance, or one on which a paused group still
+ * answers. */
+static bool would_hit_work(const struct group *g, const struct situation *now)
 {
     for (int i = 0; i < g->n_nodes; i++) {
         bool is_candidate = now->server[i].fenceable || i == now->stuck;
+        bool has_work = now->server[i].maintenance || group_find_paused_neighbour(g, i) != NULL;
 
-        if (is_candidate && !now->server[i].clear && group_find_paused_neighbour(g, i) != NULL) {
+        if (is_candidate && !now->server[i].clear && has_work) {
             return true;
         }
     }
@@ -329,6 +364,9 @@ static void gather_server(
     s->maintenance = n->maintenance.why[0] != '\0' && !owns;
     s->lacks = n->status.shutting_down || (owns && facts_find_lost_requirement(g, node) >= 0) ||
                (!commanded && (facts_has_unmet_requirement(g, node) || is_stop_suspended(g, node)));
+    if (s->serves && !owns) { /* What forbids a start is no reason to end a rescued instance. */
+        s->backs_off = s->lacks = false;
+    }
     s->starting = is_resource_awaited(g, node) && !s->lacks && (!intent->by_operator || commanded);
     s->fails = n->failures.starts + has_restart_failed(g, node) + (n->identity.forgetful && !owns);
     if (s->fails == 0 && group_is_unrepaired(g, node)) {
@@ -401,7 +439,7 @@ static bool may_fence(
     if (intent->forced) {
         return true;
     }
-    return !is_recovering && !can_cancel_move(g, now) && !would_hit_paused_group(g, now);
+    return !is_recovering && !can_cancel_move(g, now) && !would_hit_work(g, now);
 }
 
 void facts_gather(const struct group *g, const struct group_intent *intent, struct situation *now)
@@ -431,6 +469,7 @@ void facts_gather(const struct group *g, const struct group_intent *intent, stru
     now->held = facts_is_held(g) || g->blocked == GROUP_BLOCKED_JOURNAL;
     now->unsure = g->phase == GROUP_SETTLING || g->blocked == GROUP_BLOCKED_FROZEN ||
                   g->blocked == GROUP_BLOCKED_EPOCH;
+    now->unsure |= silence_awaits_return(g) && !intent->by_operator;
     owner_gather_facts(g, now);
     if (g->shadow) {
         shadow_infer_stopped(g, now);
@@ -444,6 +483,8 @@ int64_t facts_next_wakeup_ms(const struct group *g)
 
     at = earliest_future_ms(g, at, g->recovery_ms);
     at = earliest_future_ms(g, at, g->pause_at_ms);
+    at = earliest_future_ms(
+        g, at, silence_awaits_return(g) ? g->all_silent_ms + GROUP_RETURN_MS : 0);
     for (int i = 0; i < g->n_nodes; i++) {
         const struct group_node *n = &g->node[i];
 

@@ -30,6 +30,7 @@ static void restore_from_journal(struct group *g, const struct group_setup *setu
 
     g->checked_epoch = memory->epoch;
     g->wanted = memory->wanted;
+    g->is_pause_imposed = memory->is_pause_imposed;
     g->moved_to = memory->seq_max > 0 ? memory->owner : GROUP_NOBODY;
     g->home = memory->released ? memory->released_node : g->moved_to;
     g->moved_ms = memory->granted_wall_ms > 0
@@ -250,6 +251,7 @@ static void advance_group(struct group *g, struct group_effects *fx)
     shadow_rearm_reports(g);
     override_update(g, fx);
     standing_update(g, fx);
+    failures_update(g);
     alert_expire_move(g, fx);
     maintenance_advance(g, fx);
     if (g->phase == GROUP_SETTLING && g->blocked != GROUP_BLOCKED_EPOCH &&
@@ -288,6 +290,7 @@ enum baton_err group_process_event(
         group->wall_ms = event->wall_ms;
     }
     group->move_ended = false;
+    silence_track_all(group);
     group->sightings = event->sightings;
     if (event->recovery_ms > group->recovery_ms) {
         group->recovery_ms = event->recovery_ms;

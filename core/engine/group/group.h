@@ -117,6 +117,10 @@ bool group_is_move_allowed(const struct group *group, int node);
 /* Returns the decision row that applies now, or the row that began the running operation. */
 const struct decision_row *group_current_decision(const struct group *group);
 
+/* Returns true if `remediation` has had its attempts on `node`. The other repairs and the moves
+ * then get their turn before it is repeated. */
+bool group_is_repair_spent(const struct group *group, int node, int remediation);
+
 /* Checks whether `remediation` may run on `node`, before the policy is consulted. Returns
  * BATON_REFUSED with the reason if not. The decision table may still refuse the remediation. */
 enum baton_err group_check_remediation(

@@ -42,6 +42,7 @@
 #define GROUP_FINISH_MS          60000  /* time that a running move gets before the group pauses */
 #define GROUP_LEAVE_MS           30000  /* time for the policy to react when the owner fails */
 #define GROUP_SILENT_MS          3000   /* time without a response before a node is fenced */
+#define GROUP_RETURN_MS          15000  /* time for the other servers, after all were silent */
 #define GROUP_REPORT_MS          3000 /* longest wait for the report that may explain a failed probe */
 #define GROUP_LATE_MS            500    /* grace period for a step's result after its deadline */
 #define GROUP_STOP_AGAIN_MS      60000  /* first retry delay after a failed fence or stop */
@@ -168,11 +169,20 @@ void condition_update_history(struct group *g, int node, int resource);
 
 /* failures.c */
 /* Counts a failed start. Other nodes are preferred until this node has served for a minute. */
-void failures_count_start(struct group *g, int node, bool timed_out);
+void failures_count_start(struct group *g, int node);
+/* Doubles the start timeout. Call it before the resource's state is changed. */
+void failures_count_timeout(struct group *g, int node, int resource);
 void failures_count_stop(struct group *g, int node, const char *why);
 /* Counts a stop that got no reply. Returns true if the stop before it got none either. */
 bool failures_count_unanswered(struct group *g, int node, int64_t began_ms);
 void failures_count_repair(struct group *g, int node, int remediation);
+/* Returns true if the remediation has had all its attempts within its time window. */
+bool failures_is_at_limit(const struct group *g, int node, int remediation);
+/* Note, and ask whether, the owner's present fault has led to a failover to `target`. */
+void failures_count_try(struct group *g, int target);
+bool failures_was_tried(const struct group *g, int target);
+/* Forgets the attempts for those faults of the owner that have ended. Called after each event. */
+void failures_update(struct group *g);
 void failures_refund_repair(struct group *g, int node, int remediation);
 /* Marks Baton's restart attempts as used up, because the service is in a crash loop. */
 void failures_exhaust_restarts(struct group *g, int node);
@@ -205,10 +215,13 @@ void standing_update(struct group *g, struct group_effects *fx);
 int standing_find_probe(const struct group *g, int node);
 /* Returns true if the probe has failed, and the policy still calls the node healthy. */
 bool standing_is_tolerated(const struct group *g, int node, int probe);
-/* Returns true if clients can connect to the owner. The group must have one. */
-bool standing_accepts_connections(const struct group *g);
-/* Returns true if the owner accepts connections, and has not passed the check that failed on `node`
- * since it took over. A failover to `node` would then only interrupt the clients. */
+/* Returns true if the node runs all resources, and no probe of the service or a requirement fails.
+ */
+bool standing_is_working(const struct group *g, int node);
+/* Returns true if the service is down, and Baton has not tried to start it on `node` since. */
+bool standing_is_untried(const struct group *g, int node);
+/* Returns true if the owner accepts connections, and the check that failed on `node` has passed
+ * nowhere since. A failover to `node` would then only interrupt the clients. */
 bool standing_is_common(const struct group *g, int node);
 
 /* recheck.c */
@@ -264,6 +277,12 @@ enum group_outcome silence_apply_probe(
     struct group *g, struct group_effects *fx, const struct group_event *ev);
 void silence_restart_waits(struct group *g, int node);
 void silence_update(struct group *g, struct group_effects *fx, int node);
+/* Notes the time while no server answers. Called before each event. */
+void silence_track_all(struct group *g);
+bool silence_is_service_answering(const struct group *g, int node);
+/* Returns true if all servers were silent until just now, and only some have answered since. The
+ * others may be serving: a switch brings its ports up one by one. */
+bool silence_awaits_return(const struct group *g);
 void silence_explain(const struct group *g, int node, char why[GROUP_TEXT_MAX]);
 
 /* owner.c */
@@ -329,6 +348,8 @@ void override_update(struct group *g, struct group_effects *fx);
 /* facts.c */
 bool facts_is_only_unknown(const struct group *g, int node);
 bool facts_is_owner_lost(const struct group *g);
+/* Returns true if another node than the owner has an instance that a person may have rescued. */
+bool facts_is_rescued(const struct group *g);
 bool facts_appears_to_serve(const struct group *g, int node);
 bool facts_is_seen(const struct group *g, int node);
 bool facts_has_unmet_requirement(const struct group *g, int node);

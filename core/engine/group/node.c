@@ -270,6 +270,10 @@ void node_apply_probe(struct group *g, struct group_effects *fx, const struct gr
         h->run = rules->fall;
     }
     if (outcome == GROUP_OK) {
+        if (h->status == GROUP_FAIL &&
+            (n->status.unproven_probes >> ev->u.observed.probe & 1) != 0) {
+            h->status = GROUP_UNKNOWN; /* Its failures did not count, and must not begin to now. */
+        }
         belief_mark_proven(g, ev->u.observed.probe);
     } else if (outcome == GROUP_FAIL && h->last != GROUP_FAIL) {
         condition_track_probe(g, fx, ev->u.observed.node, ev->u.observed.probe);

@@ -223,6 +223,9 @@ static void handle_start_result(
             g, step->node, step->action, GROUP_RESOURCE_RUNNING, step->detail);
         return;
     }
+    if (slow && g->operation.start_ms == 0) {
+        failures_count_timeout(g, step->node, step->action);
+    }
     belief_set_resource_state(
         g, step->node, step->action,
         slow || outcome == GROUP_UNKNOWN ? GROUP_RESOURCE_STARTING : GROUP_RESOURCE_FAILED, why);
@@ -231,7 +234,7 @@ static void handle_start_result(
     } else {
         standing_suspect(g, step->node, why);
     }
-    failures_count_start(g, step->node, slow && g->operation.start_ms == 0);
+    failures_count_start(g, step->node);
     fail_operation(g, fx, why);
 }
 
@@ -455,7 +458,7 @@ void operation_handle_outcome(struct group *g, struct group_effects *fx, enum gr
     case GROUP_STEP_ARM:
         if (outcome != GROUP_OK) {
             belief_invalidate_status(g, op->node, op->step.detail);
-            failures_count_start(g, op->node, false);
+            failures_count_start(g, op->node);
             fail_operation(g, fx, why);
         }
         break;

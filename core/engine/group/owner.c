@@ -68,7 +68,11 @@ void owner_gather_facts(const struct group *g, struct situation *now)
 {
     bool owned = g->owner != GROUP_NOBODY;
 
-    now->recorded = owned && !g->node[g->owner].status.met;
+    if (owned) {
+        bool is_fenced_next = now->may_fence && now->server[g->owner].fenceable;
+
+        now->recorded = !g->node[g->owner].status.met || (facts_is_rescued(g) && !is_fenced_next);
+    }
     for (int i = 0; i < g->n_nodes; i++) {
         const struct group_node *n = &g->node[i];
 
@@ -93,6 +97,16 @@ enum baton_err owner_check_target(const struct group *g, int node, struct baton_
         }
     }
     return BATON_OK;
+}
+
+/* A status calls an instance outside its unit failed, unless its node is the owner. */
+static void recheck_outside_instance(struct group *g)
+{
+    for (int i = 0; i < g->rules.n_resources; i++) {
+        if (g->node[g->owner].status.resource[i].status.outside) {
+            belief_invalidate_status(g, g->owner, "no answer yet");
+        }
+    }
 }
 
 /* Makes the node the owner without waiting for the journal, since the start step waits anyway. */
@@ -123,6 +137,7 @@ void owner_grant(struct group *g, struct group_effects *fx)
     node_handle_owner_change(
         g, fx, from, g->shadow ? "another tool has moved the service" : "confirmed stopped");
     if (!moves) {
+        recheck_outside_instance(g);
         node_adopt(g, fx, g->owner, why);
     }
 }

@@ -91,6 +91,7 @@ struct group_remediation_rules {
     int64_t within_ms;
     bool on_any;      /* the remediation may also run on nodes that do not own the group */
     bool restarts;    /* built-in repair: the engine restarts the resources itself */
+    bool last_resort; /* the moves get their turn first */
     bool requirement; /* the remediation repairs a prerequisite, and starts no resource */
 };
 
@@ -210,7 +211,7 @@ struct group_failure {
     uint32_t check;           /* hash of the failed probe's name; 0: the status of the resources */
     bool unrepaired;          /* the node's last start or repair did not cure the service */
     bool retried;             /* an all-clear has had its one try */
-    int64_t passed_epoch;     /* the last epoch whose owner, another node, has passed the check */
+    int64_t passed_epoch;     /* in which another node has passed the check since; 0: none has */
 };
 
 /* What an operator wants of a group. intent/wanted.c has the transitions. */
@@ -238,6 +239,7 @@ struct group_memory {
     int forced_node;
     enum group_wanted wanted;
     char wanted_why[GROUP_TEXT_MAX]; /* reason for the pause or stop; "" if unknown */
+    bool is_pause_imposed; /* by batond, because the journal does not fit the configuration */
     enum group_belief belief[GROUP_NODES_MAX];
     uint32_t belief_scope[GROUP_NODES_MAX]; /* resources proven stopped, or else a boot hash */
     struct group_open_move open;

@@ -139,7 +139,8 @@ struct group_node_status {
     bool has_share;            /* the node writes to a share that a stop must sync */
     bool shutting_down;        /* the node has stopped all resources for its shutdown */
     bool only_listened;        /* the node is a standby that only a listener has made suspect */
-    bool met; /* the node has answered a status check since start-up or the last pause */
+    bool may_be_rescued; /* its instance appeared while Baton did not see this node, or the owner */
+    bool met;            /* the node has answered a status check since start-up or the last pause */
     char listener[GROUP_TEXT_MAX / 2]; /* foreign process on a resource's port; "": none */
     int run;                           /* consecutive status checks with the same result */
     int64_t seen_ms, since_ms;         /* last and first check with this status */
@@ -165,6 +166,10 @@ struct group_failures {
     bool given_up; /* the policy failed over from this node, which has not served well since */
     int repairs[GROUP_ACTIONS_MAX]; /* attempts of each remediation since its first_repair_ms */
     int64_t first_repair_ms[GROUP_ACTIONS_MAX];
+    int vain_repairs[GROUP_ACTIONS_MAX]; /* attempts since the node was last Active and healthy */
+    uint32_t
+        left_probes; /* those that failed when a failover left its working service, and still do */
+    unsigned left_for; /* bit set of the nodes that were tried for that fault */
 };
 
 struct group_standing {
@@ -398,6 +403,7 @@ struct group {
     int64_t epoch;     /* epoch of the last ownership grant; 0 before the first */
     bool was_owned;    /* the group has had an owner, so the next start is a failover */
     enum group_wanted wanted;
+    bool is_pause_imposed;            /* as in group_memory */
     char restart_why[GROUP_TEXT_MAX]; /* an operator's restart, for one event; "": none */
     int64_t pause_at_ms; /* the pause takes effect at this time, so that a running move can end */
     char wanted_why[GROUP_TEXT_MAX];
@@ -406,6 +412,7 @@ struct group {
     int64_t blocked_since_ms;
     int blocked_node;       /* UNCONFIRMED: the node that may still run. ASK: the proposed target */
     int64_t recovery_ms;    /* no stop before this time, after a prerequisite failed on all nodes */
+    int64_t all_silent_ms;  /* when no server has answered for the last time; 0: never */
     int fence_fails;        /* number of consecutive failed fence operations */
     int64_t fence_ms;       /* earliest time of the next fence attempt */
     int forced;             /* unhealthy node that an operator forced a move to, or GROUP_NOBODY */

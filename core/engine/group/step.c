@@ -20,19 +20,26 @@ static int64_t add_margin(int64_t reported_ms)
     return reported_ms > 0 ? reported_ms + OWN_TIMEOUT_MARGIN_MS : DEFAULT_TIMEOUT_MS;
 }
 
+static bool has_untried_target(const struct group *g, int except)
+{
+    for (int i = 0; i < g->n_nodes; i++) {
+        bool is_fit = g->node[i].health.ok == GROUP_YES && !facts_has_unmet_requirement(g, i);
+
+        if (i != except && is_fit && standing_is_untried(g, i) && group_is_move_allowed(g, i)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns the start timeout of a resource. During an outage it doubles after each timeout, so that
- * a long recovery can end. For a service, timeouts on other nodes count too: all use the same data.
- */
+ * a long recovery can end, but only once each healthy node has been tried. */
 int64_t step_start_timeout_ms(const struct group *g, int node, int resource)
 {
     int64_t ms = g->rules.resource[resource].start_timeout_ms;
-    int timeouts = 0;
+    bool may_grow = !intent_is_planned(g) && !has_untried_target(g, node);
+    int timeouts = may_grow ? g->node[node].failures.start_timeouts : 0;
 
-    for (int i = 0; i < g->n_nodes && !intent_is_planned(g); i++) {
-        timeouts += i == node || !g->rules.resource[resource].address
-                        ? g->node[i].failures.start_timeouts
-                        : 0;
-    }
     ms = ms > 0 ? ms : add_margin(g->node[node].status.resource[resource].status.start_timeout_ms);
     return group_backoff_ms(ms, 2, timeouts + 1, GROUP_DAY_MS);
 }
@@ -392,6 +399,17 @@ static void handle_timeout(struct group *g, struct group_effects *fx)
     }
 }
 
+/* Returns true if a start has got a longer timeout than it would get now, and has used the latter.
+ */
+static bool must_yield(const struct group *g)
+{
+    const struct group_step_state *step = &g->operation.step;
+
+    return step_is_starting(g, step->node, step->action) && !step_has_timed_out(g) &&
+           has_untried_target(g, step->node) &&
+           g->now_ms >= step->began_ms + step_timeout_ms(g, step);
+}
+
 bool step_advance(struct group *g, struct group_effects *fx)
 {
     struct group_step_state *step = &g->operation.step;
@@ -417,6 +435,9 @@ bool step_advance(struct group *g, struct group_effects *fx)
         }
         run_step(g, fx);
         return false;
+    }
+    if (must_yield(g)) {
+        step->due_ms = g->now_ms;
     }
     if (g->now_ms < step_next_wakeup_ms(g)) {
         return false;

@@ -143,8 +143,8 @@ static bool starts_resource(const struct policy_table *table, const char *effect
 
 static void read_remediation(lua_State *L, int index, int i)
 {
-    static const char *const keys[] = {"name", "when",        "run",      "attempts", "within",
-                                       "on",   "requirement", "deadline", NULL};
+    static const char *const keys[] = {"name", "when",        "run",      "attempts",    "within",
+                                       "on",   "requirement", "deadline", "last_resort", NULL};
     static const char *const on[] = {"active", "any", NULL};
     struct policy *policy = host_get_policy(L);
     struct group_remediation_rules *rules = &policy->table.rules.remediation[i];
@@ -154,6 +154,7 @@ static void read_remediation(lua_State *L, int index, int i)
     table_check_keys(L, index, "a remediation", keys);
     policy->remediation_when_ref[i] = store_function(L, index, "when", "a remediation");
     rules->attempts_max = table_get_int(L, index, "attempts", 2, 1, 1000);
+    rules->last_resort = table_get_bool(L, index, "last_resort", false);
     rules->within_ms = table_get_duration_ms(L, index, "within", 60, 0.1);
     rules->on_any = table_get_choice(L, index, "on", on, 0) == 1;
     rules->requirement = table_get_bool(L, index, "requirement", false);

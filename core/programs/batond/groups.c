@@ -78,6 +78,7 @@ enum baton_err daemon_load_state(
     if (err == BATON_INVALID) {
         if (memory->wanted == GROUP_WANT_RUNNING) {
             memory->wanted = GROUP_WANT_PAUSED;
+            memory->is_pause_imposed = true;
         }
         snprintf(memory->wanted_why, sizeof memory->wanted_why, "%s", error->text);
         daemon_log(

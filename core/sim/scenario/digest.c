@@ -96,6 +96,7 @@ static uint64_t hash_node(uint64_t hash, const struct group *g, int node, int64_
     hash = hash_elapsed_time(hash, now_ms, n->status.shutdown_evidence_ms);
     for (i = 0; i < g->rules.n_remediations; i++) {
         hash = hash_mix(hash, (uint64_t)n->failures.repairs[i]);
+        hash = hash_mix(hash, (uint64_t)n->failures.vain_repairs[i] << 32 | n->failures.left_for);
         if (n->failures.repairs[i] > 0) {
             hash = hash_elapsed_time(hash, now_ms, n->failures.first_repair_ms[i]);
         }

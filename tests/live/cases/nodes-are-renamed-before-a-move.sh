@@ -16,6 +16,7 @@ lab_configure "${LAB_QUICK[@]}" unit=records2.service && lab_baton reload >/dev/
 lab_stop_batond && sed -i 's/node name="server/node name="new_server/' "$LAB_DIR/controller/baton.xml" && lab_start_batond ||
     lab_broken "can't restart batond"
 check "the old unit is still seen" wait_for 30 is_pending
+check "the pause is a warning that causes a message" lab_status '.problems[] | select(.code == "paused") | .planned != true'
 require "the group is resumed" lab_baton resume
 require "the standby is ready" wait_for 30 lab_is_in_state new_server02 Standby
 require "the service moves" lab_baton failover --wait

@@ -114,6 +114,7 @@ runs_companions() { ! on "$1" "systemctl is-active $(list_companions yes) milter
 lab_each install_ways
 install_members server02
 lab_guard fence=hook failback=false
+require "the drop-ins are installed" wait_for 60 lab_headline_has 'server02 is ready'
 try_ways running server02 server01
 require "all is well" settles_on server01
 

@@ -12,7 +12,7 @@ END
 return scenario "common" {
     set { restarts = $restarts },
     at(30, fail_probe("server01", "shop"), fail_probe("server02", "shop")),
-    expect.not_logged("stop nginx", { from = 60, to = 1450 }),
+    expect.not_logged("stop nginx", { from = 110, to = 690 }),
     expect.not_logged("→ Active", { from = 31, to = 1450 }),
     expect.moves { exactly = 1 },
     ends(1450),
@@ -75,7 +75,7 @@ END
 simulate <<'END' || fail "a fault of all nodes must cost one move for each standby"
 return scenario "three of three" {
     at(30, fail_probe("server01", "shop"), fail_probe("server02", "shop"), fail_probe("server03", "shop")),
-    expect.not_logged("stop nginx", { from = 150, to = 1450 }),
+    expect.not_logged("stop nginx", { from = 150, to = 690 }),
     expect.moves { exactly = 2 },
     ends(1450),
 }
@@ -112,11 +112,13 @@ END
 RESOURCES='<unit name="db.service" port="5432"/><unit name="web.service" port="80"/>' configure - <<'END'
 return policy { probes = { shop = probe.http { path = "/health", on = "active" } } }
 END
-simulate <<'END' || fail "one open port must not hide a resource that is down"
+simulate <<'END' || fail "beside an open port, a standby that is repaired in silence must wait for a command"
 return scenario "cured on the standby" {
     at(30, refuse_start("server01", "web.service"), refuse_start("server02", "web.service")),
     at(31, crash_service("server01", "web.service")),
     at(100, allow_start_stop "server01"),
+    at(250, failover()),
+    expect.owner("server02", { from = 60, to = 249 }),
     expect.active("server01", { at = 300 }),
     ends(300),
 }

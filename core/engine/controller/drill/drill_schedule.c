@@ -38,7 +38,7 @@ void drill_schedule_poll(struct controller *c)
         fail_scheduled_drill(c, why);
         return;
     }
-    if (c->group->phase == GROUP_SETTLING) {
+    if (c->group->phase == GROUP_SETTLING || readiness_loop_is_starting(c)) {
         drill_set_timer(c, DRILL_POLL_MS);
         return;
     }

@@ -81,8 +81,9 @@ static const struct {
     const char *name, *meaning;
 } facts[DECISION_FACTS] = {
     {"busy", "an operation is in progress: it has neither ended nor timed out"},
-    {"unsure", "some server has neither answered nor timed out since start-up, a resume or a "
-               "suspension of this machine; or a second controller was detected"},
+    {"unsure", "some server has neither answered nor timed out since start-up, a resume, a "
+               "suspension of this machine, or a silence of all servers; or a second controller "
+               "was detected"},
     {"held", "an operator has paused or stopped the group, or the journal can't be written"},
     {"serves", "the active node serves: all resources are up, and clients get responses"},
     {"partial", "the active node is reachable, but neither serves nor is confirmed stopped"},

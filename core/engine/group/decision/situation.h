@@ -37,7 +37,7 @@ struct situation {
     int n_servers; /* the servers are sorted by priority */
     struct situation_server server[GROUP_NODES_MAX];
     int owner;       /* the server that was last granted ownership */
-    bool recorded;   /* only the journal names the owner, which has not answered since start-up */
+    bool recorded;   /* a running server outranks the owner, if that is not seen */
     bool busy;       /* an operation is in progress */
     int busy_server; /* the server on which the operation runs */
     bool unsure, held;

@@ -17,7 +17,7 @@ static const struct condition_row rows[] = {
     /* clang-format off */
     /* id                      name         needs              excludes      condition           when, until */
     { CONDITION_ROW_NO_REPORT, "no-report", NO_REPORT,         0,            CONDITION_UNKNOWN,  "there is no current report, so the probes decide", "the server is silent" },
-    { CONDITION_ROW_ADDED,     "added",     ADDED,             0,            CONDITION_PENDING,  "it is newly configured, and not started yet", NULL },
+    { CONDITION_ROW_ADDED,     "added",     ADDED,             PROBE_FAILED, CONDITION_PENDING,  "it is newly configured, and not started yet", NULL },
     { CONDITION_ROW_OUTSIDE,   "outside",   RUNNING | OUTSIDE, PROBE_FAILED, CONDITION_WORKING,  "it serves outside its unit, which causes a warning", NULL },
     { CONDITION_ROW_JOB,       "job",       JOB,               LOOPING,      CONDITION_WAITING,  "it has a job (Windows: a pending state), and is not looping", "the job's timeout" },
     { CONDITION_ROW_UPGRADE,   "upgrade",   UPGRADE,           RUNNING,      CONDITION_WAITING,  "its last job was a stop, and a package manager is at work", "upgrade_wait" },

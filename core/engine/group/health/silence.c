@@ -31,7 +31,7 @@ static bool is_direct_probe(const struct group_probe_rules *rules)
 
 /* Returns true if the last run of a probe has reached a service on the node. An answer at the
  * floating address is the owner's, unless another node runs the service. */
-static bool is_service_answering(const struct group *g, int node)
+bool silence_is_service_answering(const struct group *g, int node)
 {
     bool has_address = node == g->owner && !is_run_elsewhere(g, node);
 
@@ -225,7 +225,7 @@ static enum group_answer judge_silence(const struct group *g, int node)
     if (has_status) {
         return contact->login.count > 0 ? GROUP_UNSURE : GROUP_NO;
     }
-    if (contact->server.is_answering || is_service_answering(g, node)) {
+    if (contact->server.is_answering || silence_is_service_answering(g, node)) {
         return GROUP_NO;
     }
     if (contact->login.is_lost || contact->status.is_lost) {
@@ -249,6 +249,35 @@ void silence_update(struct group *g, struct group_effects *fx, int node)
     if (node == g->owner && (has_changed || is_unseen)) {
         node_update_health(g, node);
     }
+}
+
+void silence_track_all(struct group *g)
+{
+    bool is_any_silent = false;
+
+    for (int i = 0; i < g->n_nodes; i++) {
+        if (group_is_node_reachable(g, i)) {
+            return;
+        }
+        is_any_silent |= group_is_silent(g, i);
+    }
+    if (is_any_silent) {
+        g->all_silent_ms = g->now_ms;
+    }
+}
+
+bool silence_awaits_return(const struct group *g)
+{
+    bool has_answer = false, lacks_status = false;
+
+    if (g->all_silent_ms == 0 || g->now_ms >= g->all_silent_ms + GROUP_RETURN_MS) {
+        return false;
+    }
+    for (int i = 0; i < g->n_nodes; i++) {
+        has_answer |= group_is_node_reachable(g, i);
+        lacks_status |= g->node[i].status.running == GROUP_UNSURE;
+    }
+    return has_answer && lacks_status;
 }
 
 bool group_is_silent(const struct group *group, int node)
@@ -324,7 +353,8 @@ static bool is_paused_on(const struct group *g, int node)
     if (group_node_is_clear(n) || n->status.running == GROUP_NO) {
         return false;
     }
-    return is_service_answering(g, node) || has_witness(g, node) || facts_appears_to_serve(g, node);
+    return silence_is_service_answering(g, node) || has_witness(g, node) ||
+           facts_appears_to_serve(g, node);
 }
 
 void group_get_answers(const struct group *group, int node, struct group_answers *answers)
@@ -335,7 +365,7 @@ void group_get_answers(const struct group *group, int node, struct group_answers
     *answers = (struct group_answers){
         .answered_ms = n->contact.answered_ms,
         .denied_ms = n->contact.server.denied_ms,
-        .is_answering = has_login || is_service_answering(group, node),
+        .is_answering = has_login || silence_is_service_answering(group, node),
     };
     if (has_witness(group, node)) {
         answers->witnessed_ms = n->contact.witnessed_ms;

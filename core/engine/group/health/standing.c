@@ -84,6 +84,27 @@ static int choose_probe(const struct group *g, int node)
     return best;
 }
 
+bool standing_is_working(const struct group *g, int node)
+{
+    uint32_t failed = group_failed_probes(g, node);
+
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        const struct group_probe_rules *rules = &g->rules.probe[i];
+        bool tests_port = rules->role == GROUP_ROLE_NONE && rules->answers;
+
+        if ((failed >> i & 1) != 0 && (rank_probe(rules) > 0 || tests_port)) {
+            return false;
+        }
+    }
+    return node_is_serving(g, node) && !facts_has_unmet_requirement(g, node);
+}
+
+bool standing_is_untried(const struct group *g, int node)
+{
+    return g->down_since_ms != GROUP_NEVER_MS &&
+           g->node[node].standing.attempt_ms < g->down_since_ms;
+}
+
 static void set_failure(struct group *g, int node, int probe, const char *why)
 {
     struct group_standing *s = &g->node[node].standing;
@@ -271,8 +292,8 @@ static bool passes_on_owner(const struct group *g, int node)
 {
     int probe = standing_find_probe(g, node);
 
-    if (probe < 0) {
-        return node_is_serving(g, g->owner) && !operation_is_on_node(g, g->owner);
+    if (probe < 0) { /* A resource in a crash loop runs for moments. */
+        return g->node[g->owner].failures.proven && node_is_serving(g, g->owner);
     }
     return g->node[g->owner].health.probe[probe].last == GROUP_OK;
 }
@@ -309,7 +330,7 @@ static void update_failure(struct group *g, struct group_effects *fx, int node)
     }
     if (is_cured(g, node)) {
         end_failure(g, fx, node, "the failed check has passed");
-    } else if (has_other_owner && s->kept.passed_epoch != g->epoch && passes_on_owner(g, node)) {
+    } else if (has_other_owner && s->kept.passed_epoch == 0 && passes_on_owner(g, node)) {
         s->kept.passed_epoch = g->epoch;
         if (s->kept.unrepaired) {
             effects_add_note(
@@ -330,18 +351,16 @@ void standing_update(struct group *g, struct group_effects *fx)
     }
 }
 
-/* Returns whether the owner accepts connections on a port of these probes; GROUP_UNSURE if none of
- * them tests a port. */
-static enum group_answer is_any_port_open(const struct group *g, uint32_t probes)
+/* Returns whether the owner accepts connections on a port; GROUP_UNSURE if no probe tests one. */
+static enum group_answer is_any_port_open(const struct group *g)
 {
     enum group_answer answer = GROUP_UNSURE;
 
     for (int i = 0; i < g->rules.n_probes; i++) {
         const struct group_health *h = &g->node[g->owner].health.probe[i];
-        bool tests_port = g->rules.probe[i].own && g->rules.probe[i].response_timeout_ms > 0;
 
-        if (tests_port && (probes >> i & 1) != 0) {
-            if (h->status == GROUP_OK || h->last == GROUP_OK || h->value >= ERROR_REPLY) {
+        if (g->rules.probe[i].own && g->rules.probe[i].response_timeout_ms > 0) {
+            if (h->last == GROUP_OK || h->value >= ERROR_REPLY) {
                 return GROUP_YES;
             }
             answer = GROUP_NO;
@@ -350,27 +369,19 @@ static enum group_answer is_any_port_open(const struct group *g, uint32_t probes
     return answer;
 }
 
-/* Each resource counts: an open database is of no use behind a dead web server. A service without a
- * port counts as accepting connections while it runs and its checks pass. */
-bool standing_accepts_connections(const struct group *g)
+/* Returns true if clients can connect to some resource of the owner. A service without a port
+ * counts while it runs and its checks pass. */
+static bool accepts_connections(const struct group *g)
 {
     const struct group_node *n = &g->node[g->owner];
-    enum group_answer is_open = is_any_port_open(g, UINT32_MAX);
+    enum group_answer is_open = is_any_port_open(g);
 
     if (!facts_is_seen(g, g->owner) || n->status.running == GROUP_NO ||
         facts_find_lost_requirement(g, g->owner) >= 0) {
         return false;
     }
     for (int i = 0; i < g->rules.n_resources; i++) {
-        const struct group_resource *r = &n->status.resource[i];
-        uint32_t probes = g->rules.resource[i].probes & ~n->status.unproven_probes;
-        bool is_down = r->status.state == GROUP_RESOURCE_STOPPED ||
-                       r->condition.reported == CONDITION_ROW_CRASHED;
-
-        if (r->status.added) {
-            continue;
-        }
-        if (is_down || is_any_port_open(g, probes) == GROUP_NO) {
+        if (g->rules.resource[i].address && !condition_is_in_place(g, &n->status.resource[i])) {
             return false;
         }
     }
@@ -403,6 +414,6 @@ bool standing_is_common(const struct group *g, int node)
     if (failure->why[0] == '\0' || g->owner == GROUP_NOBODY || g->owner == node) {
         return false;
     }
-    return failure->passed_epoch != g->epoch && g->node[g->owner].health.ok != GROUP_YES &&
-           standing_accepts_connections(g) && !has_better_server(g, node);
+    return failure->passed_epoch == 0 && g->node[g->owner].health.ok != GROUP_YES &&
+           accepts_connections(g) && !has_better_server(g, node);
 }

@@ -168,10 +168,7 @@ static enum baton_err check_move_rate(const struct group *g, int to, struct bato
         facts_is_return(g, to)) {
         return BATON_OK;
     }
-    bool serves = node_is_serving(g, g->owner) && !facts_has_unmet_requirement(g, g->owner);
-    bool may_get_worse = group_is_unrepaired(g, to) && standing_accepts_connections(g);
-
-    if (!serves && !may_get_worse) {
+    if (!standing_is_working(g, g->owner)) {
         if (g->node[g->owner].failures.proven || !g->node[to].failures.given_up ||
             facts_service_health(g, to) == GROUP_YES) {
             return BATON_OK;
@@ -191,6 +188,13 @@ static enum baton_err check_move_rate(const struct group *g, int to, struct bato
         g->name);
 }
 
+/* While the service works, each fault of the owner tries an unrepaired node once. */
+static bool is_try_used(const struct group *g, int node)
+{
+    return standing_is_working(g, g->owner) && group_awaits_cure(g, node) &&
+           failures_was_tried(g, node) && !group_alert_requests_move(g, node, FSM_PROMOTE);
+}
+
 static enum baton_err check_failover(const struct group *g, int node, struct baton_error *error)
 {
     if (g->owner != GROUP_NOBODY && g->node[g->owner].fsm.state == FSM_ACTIVE &&
@@ -205,6 +209,13 @@ static enum baton_err check_failover(const struct group *g, int node, struct bat
             "%s serves after a forced failover: the service stays there until that node is "
             "healthy, another probe fails there, or an operator moves it",
             g->node[g->owner].name);
+    }
+    if (g->owner != GROUP_NOBODY && is_try_used(g, node)) {
+        return baton_fail(
+            error, BATON_REFUSED,
+            "%s is unrepaired, and the service works where it is; to try again: baton failover %s "
+            "--to %s",
+            g->node[node].name, g->name, g->node[node].name);
     }
     return BATON_OK;
 }
@@ -339,6 +350,18 @@ enum baton_err group_check_takeover(
     return BATON_OK;
 }
 
+/* The limit of restarts makes a service that fails often move. If no move has come, an outage still
+ * gets one restart. */
+static bool is_extra_restart_due(const struct group *g, int node, int remediation)
+{
+    const struct group_remediation_rules *rules = &g->rules.remediation[remediation];
+    const struct group_node *n = &g->node[node];
+    bool is_restart = rules->restarts || (rules->requirement && !rules->on_any);
+    bool has_waited = n->health.ok == GROUP_NO && g->now_ms - n->health.since_ms >= GROUP_KEEP_MS;
+
+    return is_restart && has_waited && n->failures.vain_repairs[remediation] == 0;
+}
+
 enum baton_err group_check_remediation(
     const struct group *group, int node, int remediation, struct baton_error *error)
 {
@@ -356,8 +379,8 @@ enum baton_err group_check_remediation(
             error, BATON_REFUSED, "%s: %s", n->name,
             n->identity.stranger ? fencing_token_missing_text : n->maintenance.why);
     }
-    if (n->failures.repairs[remediation] >= rules->attempts_max &&
-        group->now_ms - n->failures.first_repair_ms[remediation] < rules->within_ms) {
+    if (failures_is_at_limit(group, node, remediation) &&
+        !is_extra_restart_due(group, node, remediation)) {
         return baton_fail(
             error, BATON_REFUSED, "%s was tried %d times on %s within %lld s", rules->action.name,
             n->failures.repairs[remediation], n->name, (long long)(rules->within_ms / 1000));
@@ -393,10 +416,10 @@ enum baton_err admission_check_repair(const struct group *g, struct baton_error 
         return baton_fail(error, BATON_REFUSED, "another node might be running the service");
     }
     for (int i = 0; rules->restarts && node_runs_all_resources(g, node) && i < g->n_nodes; i++) {
-        if (standing_is_common(g, i)) {
+        if (standing_is_common(g, i) && g->now_ms < g->moved_ms + GROUP_KEEP_MS) {
             return baton_fail(
                 error, BATON_REFUSED,
-                "the same check has failed on %s, and a start here did not cure it",
+                "the same check has failed on %s, and the service has only just started here",
                 g->node[i].name);
         }
     }

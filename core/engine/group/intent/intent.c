@@ -60,6 +60,10 @@ void intent_begin_move(
         g->planned = (struct group_planned){0};
     }
     g->intent = intent;
+    if (intent.kind == GROUP_MOVE_FAILOVER && g->owner != GROUP_NOBODY &&
+        node_is_serving(g, g->owner)) {
+        failures_count_try(g, intent.target);
+    }
     standing_begin_move(g, fx);
     promote_target(g, fx, why);
     move_begin(g, fx, intent.kind, intent.target, why);
@@ -160,6 +164,21 @@ static void format_cancel_reason(
     }
 }
 
+/* Returns true if the owner has recovered before the failover could stop anything. */
+static bool has_owner_recovered(const struct group *g)
+{
+    if (g->intent.kind != GROUP_MOVE_FAILOVER || g->intent.by_operator ||
+        g->owner == GROUP_NOBODY || g->owner == g->intent.target) {
+        return false;
+    }
+
+    const struct group_node *owner = &g->node[g->owner];
+    bool has_recovered = owner->fsm.state == FSM_DEGRADED && owner->health.ok != GROUP_NO &&
+                         owner->health.verdict != GROUP_NO;
+
+    return has_recovered && owner->status.whole && facts_is_seen(g, g->owner);
+}
+
 void intent_resolve_move(
     struct group *g, struct group_effects *fx, const struct decision_row *row,
     const struct situation_facts *facts)
@@ -174,12 +193,16 @@ void intent_resolve_move(
     if (g->owner == target && node_runs_all_resources(g, target)) {
         intent_end_move(g, fx, true, row->why);
     } else if (g->owner == target && facts_is_start_overdue(g, target)) {
-        failures_count_start(g, target, true); /* A start from before a restart of batond. */
+        failures_count_start(g, target); /* A start from before a restart of batond. */
+        failures_count_timeout(g, target, group_find_resource(g, target, GROUP_RESOURCE_STARTING));
         standing_suspect(g, target, g->node[target].status.why);
         intent_end_move(g, fx, false, g->node[target].status.why);
     } else if (g->owner == target && g->node[target].status.failing_ms != 0) {
         standing_suspect(g, target, g->node[target].status.why);
         intent_end_move(g, fx, false, g->node[target].status.why);
+    } else if (has_owner_recovered(g)) {
+        FORMAT_TEXT(why, "%s answers again", g->node[g->owner].name);
+        intent_end_move(g, fx, false, why);
     } else if (
         !decision_begins_operation(row) || facts->server[DECISION_NEXT] != target ||
         (row->operation == DECISION_ADOPT && (node != target || g->shadow))) {

@@ -62,6 +62,9 @@ static void announce_maintenance(
 
 static void enter_maintenance(struct group *g, struct group_effects *fx, int node, const char *why)
 {
+    if (g->wanted == GROUP_WANT_PAUSED) { /* The service may have been moved here by hand. */
+        belief_apply(g, fx, node, EVIDENCE_PAUSE_ENDED);
+    }
     record_begin(g, fx, node, why, g->wall_ms);
     announce_maintenance(g, fx, node, g->node[node].maintenance.why);
     node_update_health(g, node);

@@ -34,6 +34,7 @@ static void set_wanted(
     struct group *g, struct group_effects *fx, enum group_wanted wanted, const char *why)
 {
     g->wanted = wanted;
+    g->is_pause_imposed = false;
     g->pause_at_ms = 0;
     if (wanted == GROUP_WANT_RUNNING) {
         g->wanted_why[0] = '\0';

@@ -74,7 +74,7 @@ static void check_attempts(struct lint *lint, int i)
         lint_warn(
             lint, lint->policy->remediation_place[i],
             "remediation %s: %d attempts of up to %s s do not fit into within = %s, so it may be "
-            "retried for ever, without a failover; use a longer `within`",
+            "repeated without a pause; use a longer `within`",
             rules->action.name, rules->attempts_max,
             format_seconds(rules->action.deadline_ms, each),
             format_seconds(rules->within_ms, within));

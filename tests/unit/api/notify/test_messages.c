@@ -45,6 +45,9 @@ static const struct {
     {"at(60, slow_stop('server01', 80), restart_service('server01', 1)), at(100, crash 'server01'),"
      "at(120, confirm_stopped 'server01')",
      {"* a failure on server01*", "* " RESOLVED "Outage: about 1 min*"}},
+    {"set { fence = 'hook' }, at(60, unplug 'controller', crash 'server01'), at(80, rescue 'server02'),"
+     "at(90, plug_in 'controller')",
+     {"* " FAILURE, "* " RESOLVED}},
     {"at(60, stop())", {"* " PLANNED}},
     {"at(60, upgrade_service('server01', 200)), at(150, stop())", {"* " FAILURE, "* files: closed: *"}},
     {"at(40, pause()), at(60, crash 'server02'), at(200, recover 'server02')",

@@ -96,6 +96,7 @@ static void start_controller(void)
         .world = shadow != NULL ? shadow : sim_daemon_world(sim, SIM_CONTROLLER),
         .shadow = shadow != NULL,
         .ready_every_ms = 10000,
+        .fencing_tokens = sim->models_checks,
         .on_record = on_record,
     };
     struct policy_source source = {
@@ -399,6 +400,21 @@ TEST(refused_scheduled_drill_reports_the_reason)
     sim_node_ensure_resource(&sim->node[1], "disk")->up = false;
     advance_time(90000);
     assert_notice("[drill-failed] drill not started: no standby is healthy");
+}
+
+TEST(a_scheduled_drill_goes_to_no_node_that_fails_a_check)
+{
+    static char name[] = "fencing-tokens";
+    static const struct sim_stub failure = {SIM_STUB_CHECK, 1, name, NULL, 1};
+
+    sim->models_checks = true;
+    sim_add_stub(sim, &failure);
+    start_controller();
+    advance_time(30000);
+    schedule_drill(60000);
+    advance_time(90000);
+    assert_notice("[drill-failed] drill not started: not ready for a move: server02");
+    ck_assert_int_eq(get_owner(), 0);
 }
 
 TEST(only_an_operators_drill_tries_an_unrepaired_node)
