@@ -465,9 +465,11 @@ function Old:start_recorded(i, timeout, is_ready)
     self.start_failed = false
     for _, entry in ipairs(self.slots[i]) do
         if is_in_use(entry) then
-            local has_probes = entry.index == i
+            local port = entry.definition.own_port
+            local is_renamed = not entry.index and port ~= nil and port == self.list[i].port
+            local has_probes = entry.index == i or is_renamed
             local r = tables.merge({ original = entry.resource }, entry.resource)
-            if has_probes then
+            if entry.index == i then
                 r.before_start = self.list[i].before_start
             end
             done, why = resource.start(r, self.node, timeout, has_probes and is_ready)

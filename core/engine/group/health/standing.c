@@ -61,6 +61,21 @@ static int rank_probe(const struct group_probe_rules *rules)
     return tests_service && rules->on == GROUP_ON_OWNER;
 }
 
+/* Returns true if the probe has not run since Baton has started a part of the service with success.
+ */
+static bool is_result_outdated(const struct group *g, int node, int probe)
+{
+    const struct group_node *n = &g->node[node];
+
+    for (int i = 0; i < g->rules.n_resources && !g->rules.probe[probe].needed; i++) {
+        if (!g->rules.resource[i].address &&
+            n->status.resource[i].history.verified_ms > n->health.probe[probe].seen_ms) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns the failing probe that best explains the failure, or -1. Of equals it is the last to
  * fail, because the policy has put up with the others. */
 static int choose_probe(const struct group *g, int node)
@@ -71,7 +86,8 @@ static int choose_probe(const struct group *g, int node)
     for (int i = 0; i < g->rules.n_probes; i++) {
         int rank = rank_probe(&g->rules.probe[i]);
 
-        if (rank == 0 || probe[i].resting || probe[i].last != GROUP_FAIL) {
+        if (rank == 0 || probe[i].resting || probe[i].last != GROUP_FAIL ||
+            is_result_outdated(g, node, i)) {
             continue;
         }
         bool is_later = rank == best_rank && probe[i].passed_ms > probe[best].passed_ms;
@@ -369,6 +385,18 @@ static enum group_answer is_any_port_open(const struct group *g)
     return answer;
 }
 
+/* The start of an address also fails if the service answers there with an error. Only the next
+ * report shows whether the node has the address. */
+static bool lacks_address(const struct group *g, int resource)
+{
+    const struct group_node_status *status = &g->node[g->owner].status;
+    const struct group_resource *r = &status->resource[resource];
+    bool has_just_failed =
+        r->status.state == GROUP_RESOURCE_FAILED && r->condition.since_ms == status->seen_ms;
+
+    return g->rules.resource[resource].address && !condition_is_in_place(g, r) && !has_just_failed;
+}
+
 /* Returns true if clients can connect to some resource of the owner. A service without a port
  * counts while it runs and its checks pass. */
 static bool accepts_connections(const struct group *g)
@@ -381,7 +409,7 @@ static bool accepts_connections(const struct group *g)
         return false;
     }
     for (int i = 0; i < g->rules.n_resources; i++) {
-        if (g->rules.resource[i].address && !condition_is_in_place(g, &n->status.resource[i])) {
+        if (lacks_address(g, i)) {
             return false;
         }
     }
