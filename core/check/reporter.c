@@ -1,6 +1,7 @@
 #include "check/reporter.h"
 #include "api/notify/incident.h"
 #include "base/text_json.h"
+#include "live/journal/incidents/replay.h"
 #include "live/journal/incidents/span_tracker.h"
 
 #include <stdlib.h>
@@ -11,6 +12,8 @@
 struct reporter {
     json_t *incidents; /* batond saves them, and a pool hands them over */
     struct span_tracker uptime;
+    json_t *history; /* the incidents of `baton history` */
+    struct replay *replay;
     struct promise_report report;
     int reads;
 };
@@ -20,6 +23,8 @@ static void *open_reporter(void)
     struct reporter *r = calloc(1, sizeof *r);
 
     r->incidents = json_array();
+    r->history = json_array();
+    r->replay = replay_new("", r->history, NULL);
     return r;
 }
 
@@ -27,6 +32,8 @@ static void close_reporter(void *state)
 {
     struct reporter *r = state;
 
+    replay_free(r->replay);
+    json_decref(r->history);
     json_decref(r->incidents);
     free(r);
 }
@@ -37,10 +44,51 @@ static void update_history(
 {
     struct span ended;
 
-    if (span_tracker_update(&r->uptime, controller, world, record, &ended) &&
-        (ended.state == SPAN_DOWN || ended.state == SPAN_UNREACHABLE)) {
-        r->report.outage_ms += ended.ended_ms - ended.began_ms;
+    if (span_tracker_update(&r->uptime, controller, world, record, &ended)) {
+        bool is_outage = ended.state == SPAN_DOWN || ended.state == SPAN_UNREACHABLE;
+
+        r->report.outage_ms += is_outage ? ended.ended_ms - ended.began_ms : 0;
+        replay_add_span(r->replay, &r->uptime.span);
     }
+}
+
+static void replay_record(
+    struct reporter *r, const struct group *g, const struct group_record *record, int64_t wall_ms)
+{
+    struct replay_record row = {
+        .wall_ms = wall_ms,
+        .kind = record->kind,
+        .move_kind = (enum group_move_kind)record->move_kind,
+        .node = record->node >= 0 ? g->node[record->node].name : "",
+        .name = record->name,
+        .to =
+            record->kind == GROUP_REC_TRANSITION ? fsm_state_name((enum fsm_state)record->to) : "",
+        .outcome = group_outcome_name((enum group_outcome)record->outcome),
+        .text = record->text,
+        .value = {record->value[0], record->value[1]},
+    };
+
+    replay_add_record(r->replay, &row);
+}
+
+/* Returns the bit set of the nodes that the cause of the history's newest failure names. */
+static unsigned find_named_nodes(const struct reporter *r, const struct group *g)
+{
+    const char *cause = "";
+    const json_t *incident;
+    unsigned nodes = 0;
+    size_t i;
+
+    json_array_foreach(r->history, i, incident)
+    {
+        if (strcmp(json_text_at(incident, "kind"), "failure") == 0) {
+            cause = json_text_at(incident, "cause");
+        }
+    }
+    for (int node = 0; node < g->n_nodes; node++) {
+        nodes |= (unsigned)(strstr(cause, g->node[node].name) != NULL) << node;
+    }
+    return nodes;
 }
 
 static void add_record(
@@ -48,19 +96,28 @@ static void add_record(
     const struct group_record *record)
 {
     struct reporter *r = state;
+    int64_t wall_ms = world->ops->wall_ms(world);
 
-    incident_add_record(r->incidents, controller, record, world->ops->wall_ms(world));
+    incident_add_record(r->incidents, controller, record, wall_ms);
     update_history(r, controller, world, record);
+    if (record->kind <= GROUP_REC_DRILL) {
+        replay_record(r, controller_group(controller), record, wall_ms);
+    }
 }
 
-static void read_messages(
-    struct reporter *r, const struct controller *controller, struct world *world)
+static void read_headline(struct reporter *r, const json_t *status)
 {
-    json_t *messages, *message;
+    const char *state = json_text_at(json_object_get(status, "headline"), "state");
+
+    r->report.says_up = strncmp(state, "runs ", strlen("runs ")) == 0;
+    r->report.says_down = strstr(state, "DOWN") != NULL;
+}
+
+static void read_messages(struct reporter *r, struct world *world)
+{
+    json_t *messages = incident_take_messages(r->incidents, world->ops->wall_ms(world)), *message;
     size_t i;
 
-    incident_update(r->incidents, controller, world, false);
-    messages = incident_take_messages(r->incidents, world->ops->wall_ms(world));
     json_array_foreach(messages, i, message)
     {
         const char *subject = json_text_at(message, "subject");
@@ -77,17 +134,21 @@ static struct promise_report read_report(
     void *state, const struct controller *controller, struct world *world, bool is_quiet)
 {
     struct reporter *r = state;
-    struct controller_service service;
     struct promise_report report;
 
     update_history(r, controller, world, NULL);
     if (!is_quiet || ++r->reads % QUIET_READS == 0) {
-        read_messages(r, controller, world);
+        json_t *status = incident_update(r->incidents, controller, world, false);
+
+        read_headline(r, status);
+        read_messages(r, world);
+        r->report.named = find_named_nodes(r, controller_group(controller));
+        json_decref(status);
     }
-    controller_assess_service(controller, &service);
     report = r->report;
-    report.says_down = service.level >= SERVICE_UNREACHABLE;
-    r->report = (struct promise_report){0};
+    r->report.messages = 0;
+    r->report.resolved = false;
+    r->report.outage_ms = 0;
     return report;
 }
 

@@ -92,7 +92,7 @@ const json_t *incident_find_problem(const json_t *status, const char *code, cons
     return NULL;
 }
 
-void incident_update(
+json_t *incident_update(
     json_t *incidents, const struct controller *controller, struct world *world, bool in_pool)
 {
     const struct group *g = controller_group(controller);
@@ -118,7 +118,7 @@ void incident_update(
     }
     free(headline);
     json_decref(now);
-    json_decref(status);
+    return status;
 }
 
 json_t *incident_export(const json_t *incidents, const char *group)

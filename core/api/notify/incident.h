@@ -21,8 +21,9 @@ void incident_add_record(
     json_t *incidents, const struct controller *controller, const struct group_record *record,
     int64_t wall_ms);
 
-/* Updates the incidents from the group's list of problems. Call it at least every 5 s. */
-void incident_update(
+/* Updates the incidents from the group's list of problems. Call it at least every 5 s. Returns a
+ * new reference to the status that has the list. */
+json_t *incident_update(
     json_t *incidents, const struct controller *controller, struct world *world, bool in_pool);
 
 /* Notes in its incidents that this daemon no longer guards the group. They then end. */

@@ -242,8 +242,8 @@ static void advance(struct notifier *n)
         }
         if (n->ticks == 0 || (n->ticks + (unsigned)i) % SCAN_TICKS == 0 ||
             incident_needs_update(n->incidents, name, wall_ms)) {
-            incident_update(
-                n->incidents, daemon->controller[i], daemon->world, n->pool_news != NULL);
+            json_decref(incident_update(
+                n->incidents, daemon->controller[i], daemon->world, n->pool_news != NULL));
         }
     }
     n->ticks++;

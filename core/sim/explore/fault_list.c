@@ -52,7 +52,6 @@ static const struct fault_spec story_specs[] = {
     {SIM_UNINSTALL_SERVICE, 0},
     {SIM_FILL_SHARE, 0},
     {SIM_STEAL_ADDRESS, 0},
-    {SIM_SLOW_START, 700},
 };
 
 #define POWER ".power" /* marks the effect names of power fencing, as in "server01.power.off" */
@@ -655,6 +654,9 @@ void fault_list_randomise(struct scenario_action *action, double draw)
     case SIM_ACTION_TWICE:
         action->fault.ms = 500 + (int64_t)(draw * draw * 40000);
         break;
+    case SIM_SLOW_START:
+        action->fault.ms = 10000 + (int64_t)(draw * draw * 3600) * 1000;
+        break;
     case SIM_JUMP_CLOCK:
         action->fault.ms = (int64_t)((draw - 0.5) * 7200000);
         break;
@@ -716,6 +718,9 @@ bool fault_list_allows(const struct run *run, const struct scenario_action *acti
     }
     if (action->kind == SCENARIO_FAULT && action->fault.kind == SIM_REPLACE) {
         return is_token_journalled(run, action->fault.place - SIM_NODE);
+    }
+    if (action->kind == SCENARIO_FAULT && strcmp(action->fault.what, SCENARIO_ADDED) == 0) {
+        return is_managed(sim, SCENARIO_ADDED); /* It has no faults before it is added. */
     }
     if (action->kind == SCENARIO_FAULT && action->fault.kind == SIM_UPGRADE_SERVICE) {
         return is_managed(sim, action->fault.what); /* The upgrade leaves it stopped for good. */

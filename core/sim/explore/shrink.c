@@ -7,11 +7,13 @@
 #define TRIES_MAX 600
 #define LATER_MS  120000 /* a shorter story may fail this much later */
 #define GAP_MS    60000
+#define RECENT_MS 300000 /* most failures have their causes within this time */
 
 struct shrinking {
     struct player *player;
     struct sequence *sequence; /* the smallest failing fault sequence so far */
     struct verdict *verdict;
+    struct sequence whole; /* the first one, with its steps after the failure */
     struct sequence trial, played;
     int tries;
     bool cut; /* the time limit was reached */
@@ -86,6 +88,54 @@ static bool try_removing_faults(struct shrinking *s)
     return any;
 }
 
+/* Shortens the pause before step `first` to about `kept_ms`. It removes whole minutes, which keeps
+ * the phase of the probes. Returns false if the pause is short already. */
+static bool shorten_gap(struct sequence *sequence, int first, int64_t kept_ms)
+{
+    int64_t before_ms = first > 0 ? sequence->step[first - 1].at_ms : 0;
+    int64_t by_ms = (sequence->step[first].at_ms - before_ms - kept_ms) / GAP_MS * GAP_MS;
+
+    if (by_ms <= 0) {
+        return false;
+    }
+    for (int i = first; i < sequence->n; i++) {
+        sequence->step[i].at_ms -= by_ms;
+    }
+    sequence->end_ms -= by_ms;
+    return true;
+}
+
+/* Returns true if the episode has a step after `at_ms`. */
+static bool lasts_beyond(const struct sequence *sequence, int episode, int64_t at_ms)
+{
+    for (int i = 0; i < sequence->n; i++) {
+        if (sequence->step[i].episode == episode && sequence->step[i].at_ms > at_ms) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Removes the episodes that were over long before the failure, and the time that they took. Each
+ * later try is then short. */
+static void try_removing_past(struct shrinking *s)
+{
+    for (int64_t kept_ms = RECENT_MS; kept_ms < s->sequence->end_ms; kept_ms *= 4) {
+        s->trial = *s->sequence;
+        for (int i = s->trial.n - 1; i >= 0; i--) {
+            if (!lasts_beyond(&s->whole, s->trial.step[i].episode, s->trial.end_ms - kept_ms)) {
+                sequence_remove(&s->trial, i);
+            }
+        }
+        for (int i = 0; i < s->trial.n; i++) {
+            shorten_gap(&s->trial, i, kept_ms);
+        }
+        if (try_sequence(s)) {
+            return;
+        }
+    }
+}
+
 static void try_removing_episodes(struct shrinking *s)
 {
     for (int episode = 1; episode <= SEQUENCE_ACTIONS_MAX; episode++) {
@@ -101,19 +151,11 @@ static void try_removing_episodes(struct shrinking *s)
     }
 }
 
-/* Shortens the long pauses of a story by whole minutes, which keeps the phase of the probes. */
 static void try_closing_gaps(struct shrinking *s)
 {
     for (int first = 0; first < s->sequence->n; first++) {
-        int64_t before_ms = first > 0 ? s->sequence->step[first - 1].at_ms : 0;
-        int64_t by_ms = ((s->sequence->step[first].at_ms - before_ms) / GAP_MS - 1) * GAP_MS;
-
-        if (by_ms > 0) {
-            s->trial = *s->sequence;
-            for (int i = first; i < s->trial.n; i++) {
-                s->trial.step[i].at_ms -= by_ms;
-            }
-            s->trial.end_ms -= by_ms;
+        s->trial = *s->sequence;
+        if (shorten_gap(&s->trial, first, GAP_MS)) {
             try_sequence(s);
         }
     }
@@ -185,10 +227,12 @@ bool shrink_sequence(struct player *player, struct sequence *sequence, struct ve
     s->player = player;
     s->sequence = sequence;
     s->verdict = verdict;
+    s->whole = *sequence;
     remove_late_faults(sequence);
     s->trial = *sequence;
     if (try_sequence(s)) { /* rerun the original sequence, now with its repairs */
         if (sequence->lasts == SEQUENCE_STORY) {
+            try_removing_past(s);
             try_removing_episodes(s);
             try_closing_gaps(s);
         }

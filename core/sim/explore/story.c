@@ -8,7 +8,9 @@
 #include <string.h>
 
 #define HOUR_MS     INT64_C(3600000)
-#define FIRST_MS    30000 /* the probes have passed by then */
+#define FIRST_MS    30000  /* the probes have passed by then */
+#define BRIEF_MS    3000   /* the shortest episode of most stories */
+#define LASTING_MS  300000 /* and of every third one, in which states pile up */
 #define KINDS_MAX   6
 #define COMMON_ODDS 6 /* an everyday event is drawn this many times as often as another */
 
@@ -17,6 +19,7 @@ struct story {
     struct sequence *sequence;
     int n_nodes, episode;
     uint64_t random;
+    int64_t shortest_ms;
 };
 
 static int draw(struct story *s, int count)
@@ -62,6 +65,7 @@ static bool is_common(const struct scenario_action *action)
     case SIM_BREAK_SERVICE:
     case SIM_LOSE_BACKEND:
     case SIM_REFUSE_START:
+    case SIM_SLOW_START:
         return true;
     default:
         return false;
@@ -186,13 +190,36 @@ static void add_resource(struct story *s, int64_t at_ms, const struct scenario_a
     }
 }
 
+/* Finds what often happens while `action` lasts. A server is silent during its maintenance, and a
+ * service is stopped in a pause. A fault of the start or stop shows only when the service fails. */
+static bool find_companion(
+    struct story *s, const struct scenario_action *action, struct scenario_action *companion)
+{
+    bool is_command = action->kind == SCENARIO_COMMAND;
+    bool is_latent = action->kind == SCENARIO_FAULT &&
+                     sim_fault_definition(action->fault.kind)->lifted_by == SIM_ALLOW_START_STOP;
+
+    if (is_command && action->command == GROUP_CMD_MAINTENANCE) {
+        *companion = make_fault(SIM_HANG, SIM_NODE + action->node);
+    } else if (is_command && action->command == GROUP_CMD_PAUSE) {
+        *companion = make_fault(SIM_TERMINATE_SERVICE, SIM_NODE + draw(s, s->n_nodes));
+    } else if (is_latent) {
+        *companion = make_fault(SIM_CRASH_SERVICE, action->fault.place);
+        text_copy(companion->fault.what, sizeof companion->fault.what, action->fault.what);
+    } else {
+        return false;
+    }
+    return true;
+}
+
 static void add_episode(struct story *s, struct scenario_action action)
 {
     bool is_fault = action.kind == SCENARIO_FAULT;
     bool has_one_node = (action.fault.place >= SIM_NODE) != (action.fault.other >= SIM_NODE);
     bool on_all = is_fault && has_one_node && draw(s, 4) == 0;
     int times = draw(s, 6) == 0 ? 2 + draw(s, 4) : 1;
-    int64_t longest_ms = times > 1 ? 300000 : 2 * s->sequence->end_ms;
+    int64_t shortest_ms = times > 1 ? BRIEF_MS : s->shortest_ms;
+    int64_t longest_ms = times > 1 ? LASTING_MS : 2 * s->sequence->end_ms;
     int64_t at_ms = draw_beginning(s);
 
     s->episode++;
@@ -206,14 +233,20 @@ static void add_episode(struct story *s, struct scenario_action action)
         return;
     }
     for (int i = 0; i < times; i++) {
-        int64_t lasts_ms = draw_ms(s, 3000, longest_ms);
+        int64_t lasts_ms = draw_ms(s, shortest_ms, longest_ms);
+        struct scenario_action companion;
 
         if (on_all) {
             add_on_all(s, at_ms, lasts_ms, action);
         } else {
             add_period(s, at_ms, lasts_ms, &action);
         }
-        at_ms += lasts_ms + draw_ms(s, 3000, 900000);
+        if (draw(s, 2) == 0 && find_companion(s, &action, &companion)) {
+            int64_t after_ms = draw_ms(s, 500, lasts_ms / 2);
+
+            add_period(s, at_ms + after_ms, draw_ms(s, lasts_ms / 2, 2 * lasts_ms), &companion);
+        }
+        at_ms += lasts_ms + draw_ms(s, BRIEF_MS, 900000);
     }
 }
 
@@ -221,7 +254,8 @@ void story_generate(
     const struct fault_list *fault_list, const struct site *site, uint64_t seed,
     struct sequence *sequence)
 {
-    struct story s = {fault_list, sequence, site->n_nodes, 0, seed};
+    struct story s = {fault_list, sequence, site->n_nodes,
+                      0,          seed,     seed % 3 == 0 ? LASTING_MS : BRIEF_MS};
     bool is_long = seed % 10 == 0;
 
     memset(sequence, 0, sizeof *sequence);

@@ -52,13 +52,15 @@ struct promise {
     int64_t start_ms;  /* the longest configured start timeout */
     struct promise_status status;
     struct promise_node node[SIM_NODES_MAX];
-    uint32_t passed_probes; /* a probe that has never passed only warns */
-    struct period running;  /* a controller runs, and has the group */
-    struct period served;   /* as the client sees it */
-    struct period down;     /* the client is not served, and a configured check can see that */
-    struct period proven;   /* the same, without the help of a probe of the policy */
-    struct period owed;     /* the service is down, and can be had */
+    uint32_t passed_probes;  /* a probe that has never passed only warns */
+    struct period running;   /* a controller runs, and has the group */
+    struct period unclaimed; /* no member of the pool has the group, although one could take it */
+    struct period served;    /* as the client sees it */
+    struct period down;      /* the client is not served, and a configured check can see that */
+    struct period proven;    /* the same, without the help of a probe of the policy */
+    struct period owed;      /* the service is down, and can be had */
     struct period all_silent, no_share, stopped;
+    int failed_node;    /* the owner whose fault has begun the last outage, or GROUP_NOBODY */
     int64_t silence_ms; /* duration of the last time in which all servers were silent */
     int64_t fault_ms;   /* when a fault has last begun or ended */
     int64_t clock_ms;   /* when a clock has last jumped */
@@ -70,7 +72,7 @@ struct promise {
         bool is_open;        /* the last message was not an all-clear */
         int64_t message_ms;  /* when it was sent */
         int64_t report_ms;   /* of the last report */
-        int64_t headline_ms; /* of the last one whose headline said "down" */
+        int64_t headline_ms; /* of the last one whose headline did not say "runs" */
         int64_t calm_ms;     /* of the last one at which the service had worked for a while */
         int64_t down_ms, history_ms; /* outage since then: at least, and by the history */
     } shown;
@@ -114,6 +116,7 @@ void takeover_update(struct promise *p);
 
 /* The checks. Those of a move or step run when it begins. */
 void never_none_check(struct promise *p);
+void never_none_check_pool(struct promise *p);
 void never_none_check_move(struct promise *p, const struct promise_move *move);
 void no_harm_check_move(struct promise *p, const struct promise_move *move);
 void no_harm_check_step(struct promise *p, const struct promise_step *step);

@@ -105,6 +105,16 @@ static void check_idle(struct promise *p)
         (long long)(p->sim->now_ms - p->busy_ms) / 1000, name_of(p, node));
 }
 
+/* 1. A pool that has its quorum is idle while no member has the group. */
+void never_none_check_pool(struct promise *p)
+{
+    if (!p->served.holds && has_lasted(p, p->unclaimed, IDLE_MS)) {
+        promise_break(
+            p, PROMISE_NEVER_NONE,
+            "the service is down, and no member of the pool takes the group");
+    }
+}
+
 /* 2. Baton does not repeat what has failed while something is untried. */
 void never_none_check_move(struct promise *p, const struct promise_move *move)
 {

@@ -65,7 +65,7 @@ struct promise *promise_new(const struct sim *sim)
     struct promise *p = memory_calloc(1, sizeof *p);
 
     p->sim = sim;
-    p->status.owner = GROUP_NOBODY;
+    p->status.owner = p->failed_node = GROUP_NOBODY;
     return p;
 }
 
@@ -276,6 +276,20 @@ static bool lacks_requirement(const struct promise *p, int node)
     return !p->node[node].can.has_share;
 }
 
+/* Returns the owner if its fault ends a calm time, otherwise GROUP_NOBODY. An outage that follows
+ * other trouble continues the incident of that. */
+static int find_failed_owner(const struct promise *p)
+{
+    int owner = p->status.owner;
+    bool was_calm =
+        p->shown.calm_ms == p->shown.report_ms && has_lasted(p, p->served, p->notice_ms);
+
+    if (owner == GROUP_NOBODY || !was_calm || p->status.move.kind != GROUP_MOVE_NONE) {
+        return GROUP_NOBODY;
+    }
+    return p->node[owner].can.has_defect || p->node[owner].silent.holds ? owner : GROUP_NOBODY;
+}
+
 static void update_group(struct promise *p)
 {
     int silent = 0, lacking = 0;
@@ -286,6 +300,9 @@ static void update_group(struct promise *p)
     }
     if (p->all_silent.holds) {
         p->silence_ms = p->sim->now_ms - p->all_silent.since_ms;
+    }
+    if (p->served.holds && !p->sim->count.client) {
+        p->failed_node = find_failed_owner(p);
     }
     period_set(p, &p->all_silent, silent == p->sim->n_nodes && p->running.holds);
     period_set(p, &p->no_share, lacking > 1);
@@ -323,6 +340,9 @@ static void begin_move(struct promise *p, const struct promise_move *move)
 {
     struct promise_node *n = &p->node[move->target];
 
+    if (move->by_operator || move->kind == GROUP_MOVE_FAILBACK || move->kind == GROUP_MOVE_MANUAL) {
+        p->failed_node = GROUP_NOBODY; /* The history may give the move as the cause. */
+    }
     if (move->by_operator) {
         return;
     }
@@ -357,6 +377,7 @@ void promise_observe(struct promise *p, const struct promise_status *status)
     const struct promise_status before = p->status;
 
     period_set(p, &p->running, status->has_controller);
+    period_set(p, &p->unclaimed, status->has_member && !status->has_controller);
     if (status->has_controller) {
         p->status = *status;
     }
@@ -369,6 +390,7 @@ void promise_observe(struct promise *p, const struct promise_status *status)
     }
     takeover_update(p);
     if (!status->has_controller) {
+        never_none_check_pool(p);
         return;
     }
 

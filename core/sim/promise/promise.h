@@ -44,7 +44,8 @@ struct promise_result {
 
 /* What an operator has ordered, and what Baton is doing, as `baton status` shows it. */
 struct promise_status {
-    bool has_controller; /* if false, the other members are unset */
+    bool has_member;     /* a member of a pool runs, and reaches a quorum of etcd */
+    bool has_controller; /* if false, the following members are unset */
     enum group_wanted wanted;
     bool asks;            /* for an approval, or which of two journals or instances is right */
     int owner;            /* the node of the last grant */
@@ -66,9 +67,13 @@ struct promise_status {
     } step;
 };
 
-/* What batond tells people. All but the headline is news since the last report. */
+/* What batond tells people. */
 struct promise_report {
-    bool says_down;    /* the headline says that the service is or may be down */
+    bool says_up;   /* the headline says that the service runs */
+    bool says_down; /* it says that the service is or may be down */
+    unsigned named; /* bit set of the nodes in the cause of the history's newest failure */
+
+    /* Since the last report: */
     int messages;      /* other than about planned work */
     bool resolved;     /* a message has called a failure resolved */
     int64_t outage_ms; /* time that the history has gained as an outage, or as unknown */

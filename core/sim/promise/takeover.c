@@ -66,19 +66,10 @@ static bool can_fence(const struct promise *p, int node)
  * controller has its network and a pool its quorum. */
 static bool may_act(const struct promise *p)
 {
-    const struct sim *sim = p->sim;
-    int place = sim->controller_place;
-    bool is_home_full = sim->home != GROUP_NOBODY && sim->node[sim->home].disk_full;
-    bool has_quorum = !sim_store_is_unavailable(sim) && !sim_store_is_cut_off(sim, place) &&
-                      ability_is_link_clean(sim, place, SIM_STORE);
-
     if (p->status.wanted != GROUP_WANT_RUNNING || p->status.asks) {
         return false;
     }
-    if (sim->instance[place].disk_full || is_home_full || (sim->shared && !has_quorum)) {
-        return false;
-    }
-    return p->running.holds && ability_is_link_clean(sim, place, SIM_GATEWAY);
+    return p->running.holds && ability_can_lead(p->sim, p->sim->controller_place);
 }
 
 /* A running service needs a restart, which the policy may have removed or restricted. */

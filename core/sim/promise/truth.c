@@ -25,7 +25,7 @@ static bool is_calm(const struct promise *p, int64_t ms)
 /* 1. The headline matches the client, after the time that the probes need. */
 static void check_headline(struct promise *p, const struct promise_report *report)
 {
-    if (report->says_down) {
+    if (!report->says_up) {
         p->shown.headline_ms = p->sim->now_ms;
     }
     if (is_outage(p, p->notice_ms) && p->sim->now_ms - p->shown.headline_ms >= p->notice_ms) {
@@ -87,6 +87,22 @@ static void check_history(struct promise *p, const struct promise_report *report
     p->shown.calm_ms = p->sim->now_ms;
 }
 
+/* 3. The history names the server that failed, if that fault has shown. */
+static void check_history_cause(struct promise *p, const struct promise_report *report)
+{
+    bool has_shown = p->proven.since_ms - p->served.since_ms < p->notice_ms;
+
+    if (p->failed_node == GROUP_NOBODY || !has_shown || !is_outage(p, p->notice_ms)) {
+        return;
+    }
+    if ((report->named >> p->failed_node & 1) == 0) {
+        promise_break(
+            p, PROMISE_TRUTH, "the history does not name %s, which has failed",
+            name_of(p, p->failed_node));
+    }
+    p->failed_node = GROUP_NOBODY;
+}
+
 void promise_check_report(struct promise *p, const struct promise_report *report)
 {
     if (report->messages > 0) {
@@ -98,6 +114,7 @@ void promise_check_report(struct promise *p, const struct promise_report *report
     for (int i = 0; i < p->sim->n_nodes; i++) {
         check_risk_message(p, i);
     }
+    check_history_cause(p, report);
     check_history(p, report);
     p->shown.report_ms = p->sim->now_ms;
 }

@@ -2,6 +2,7 @@
  * operators have ordered, what Baton does, the results of probes, and the answers of the policy. */
 #include "base/memory.h"
 #include "internal.h"
+#include "sim/world/ability.h"
 
 #define REPORT_MS 5000
 #define QUIET_MS  130000 /* after this time without news, no message is about to be sent */
@@ -149,6 +150,18 @@ static struct promise_status read_status(const struct run *run, const struct con
     return status;
 }
 
+static bool has_pool_member(const struct run *run)
+{
+    for (int i = 0; i < run->n_instances; i++) {
+        int place = run->instance[i].place;
+
+        if (run->instance[i].pool != NULL && ability_can_lead(run->sim, place)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void audit_update(struct run *run)
 {
     struct audit *audit = &run->audit;
@@ -165,6 +178,7 @@ void audit_update(struct run *run)
     if (controller != NULL && !sim_is_daemon_hung(run->sim, run->instance[run->current].place)) {
         status = read_status(run, controller);
     }
+    status.has_member = has_pool_member(run);
     promise_observe(audit->promise, &status);
     audit->observed_ms = now_ms;
     audit->news_ms = audit->has_news ? now_ms : audit->news_ms;

@@ -14,6 +14,19 @@ bool ability_is_link_clean(const struct sim *sim, int a, int b)
     return is_clean(&sim->link[a][b]) && is_clean(&sim->link[b][a]);
 }
 
+bool ability_can_lead(const struct sim *sim, int place)
+{
+    int host = model_resolve_host(sim, place);
+    bool is_host_full = host >= SIM_NODE && sim->node[host - SIM_NODE].disk_full;
+    bool has_quorum = !sim_store_is_unavailable(sim) && !sim_store_is_cut_off(sim, place) &&
+                      ability_is_link_clean(sim, place, SIM_STORE);
+
+    if (sim_is_daemon_hung(sim, place) || sim->instance[place].disk_full || is_host_full) {
+        return false;
+    }
+    return (has_quorum || !sim->shared) && ability_is_link_clean(sim, place, SIM_GATEWAY);
+}
+
 static bool has_failing_stub(const struct sim *sim, int node, int kind)
 {
     for (int i = 0; i < sim->n_stubs; i++) {

@@ -35,4 +35,8 @@ struct ability ability_assess(const struct sim *sim, int node);
 /* True if packets get from one host to the other and back, without loss or delay. */
 bool ability_is_link_clean(const struct sim *sim, int a, int b);
 
+/* True if the daemon at `place` is awake, has its network, can write its journal, and in a pool
+ * reaches a quorum of etcd. */
+bool ability_can_lead(const struct sim *sim, int place);
+
 #endif

@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define PROVEN_MS 15000 /* an added resource has worked once it has run for this long */
+
 int edit_model_strip_version(char *action)
 {
     char *suffix = strchr(action, '#'), *end;
@@ -41,13 +43,14 @@ void sim_mark_config_edited(struct sim *sim)
     }
 }
 
-static void mark_resource_optional(struct sim *sim, const char *name)
+static void mark_resource(struct sim *sim, const char *name, bool optional, bool added)
 {
     for (int node = 0; node < sim->n_nodes; node++) {
         struct sim_resource *resource = sim_node_ensure_resource(&sim->node[node], name);
 
         if (resource != NULL) {
-            resource->optional = true;
+            resource->optional = optional;
+            resource->added = added;
         }
     }
 }
@@ -56,6 +59,7 @@ void sim_reload_resources(struct sim *sim, const struct sim_declaration *declara
 {
     struct sim_inside *inside = sim->inside;
     bool kept[SIM_MOVES_MAX] = {false};
+    int n_old = inside->n_declarations;
 
     for (int i = 0; i < count; i++) {
         char name[SIM_NAME_MAX];
@@ -72,18 +76,32 @@ void sim_reload_resources(struct sim *sim, const struct sim_declaration *declara
     }
     for (int j = 0; j < inside->n_declarations; j++) {
         if (!kept[j]) { /* the configuration edit has added or removed this resource */
-            mark_resource_optional(sim, inside->declaration[j].name);
+            mark_resource(sim, inside->declaration[j].name, true, j >= n_old);
         }
     }
     sim_refresh_availability(sim);
 }
 
+void edit_model_note_stop(struct sim *sim, const struct sim_resource *resource)
+{
+    if (resource->added && resource->up && sim->now_ms - resource->up_since_ms >= PROVEN_MS) {
+        mark_resource(sim, resource->name, false, false);
+    }
+}
+
 bool edit_model_is_optional(const struct sim_node *node, const struct sim_resource *resource)
 {
-    for (int i = 0; resource->optional && !resource->up && i < node->n_resources; i++) {
-        if (node->resource[i].up && sim_is_service_resource(node->resource[i].name)) {
-            return true;
+    bool has_other = false, runs_other = false;
+
+    if (!resource->optional || resource->up) {
+        return false;
+    }
+    for (const struct sim_resource *r = node->resource; r < node->resource + node->n_resources;
+         r++) {
+        if (r != resource && sim_is_service_resource(r->name)) {
+            has_other = true;
+            runs_other |= r->up;
         }
     }
-    return false;
+    return runs_other || !has_other;
 }

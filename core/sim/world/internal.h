@@ -198,8 +198,10 @@ static inline bool queue_is_internal_timer(const struct event *event)
 int edit_model_strip_version(char *action);
 /* True if commands of another configuration version than `version` have started the resource. */
 bool edit_model_version_differs(const struct sim_resource *resource, int version);
-/* True if a configuration edit has added or removed this stopped service, and another service runs
- * on the node. The node then still counts as serving. */
+/* Call before a resource goes down. If it was added and has worked, clients need it from now on. */
+void edit_model_note_stop(struct sim *sim, const struct sim_resource *resource);
+/* True if a configuration edit has added or removed this stopped service, and the node runs another
+ * service or has none. The node then still counts as serving. */
 bool edit_model_is_optional(const struct sim_node *node, const struct sim_resource *resource);
 
 /* ---- replica.c --------------------------------------------------------------------------- */

@@ -261,6 +261,9 @@ void model_set_resource_state(struct sim *sim, int node, struct sim_resource *re
 {
     bool changed = resource->up != up, closes_connections = resource->hung || (changed && !up);
 
+    if (!up) {
+        edit_model_note_stop(sim, resource);
+    }
     resource->up = up;
     resource->hung = up && resource->jammed;
     resource->missed_backend = up && resource->lacks_backend;

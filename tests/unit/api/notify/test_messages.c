@@ -126,7 +126,7 @@ static json_t *collect_messages(struct run *run, json_t *incidents)
         }
         if (second % 5 == 0 ||
             incident_needs_update(incidents, "files", world->ops->wall_ms(world))) {
-            incident_update(incidents, run_get_controller(run), world, false);
+            json_decref(incident_update(incidents, run_get_controller(run), world, false));
         }
         messages = incident_take_messages(incidents, world->ops->wall_ms(world));
         json_array_foreach(messages, i, message)
