@@ -65,7 +65,7 @@ static bool is_cut_off(const struct promise *p, const struct promise_step *step)
     if (has_occurred(n->flaky, p->status.move.began_ms)) {
         return true;
     }
-    if (p->sim->node[step->node].blocks_login && !has_probe(p, GROUP_ROLE_NONE, true)) {
+    if (has_occurred(n->rejects, now_ms - ANSWER_MS) && !has_probe(p, GROUP_ROLE_NONE, true)) {
         return true;
     }
     if (p->policy.rules.n_fences == 0 ||
@@ -103,8 +103,8 @@ static void check_reason(struct promise *p, const struct promise_step *step)
     const struct promise_move *move = &p->status.move;
     const struct promise_node *n = &p->node[step->node];
     const char *verb = step->kind == GROUP_STEP_FENCE ? "fences" : "stops the service on";
-    bool serves =
-        p->served.holds || (n->worked_on.holds && !has_lasted(p, n->worked_on, p->start_ms / 2));
+    bool shows_work = n->worked_on.holds && has_lasted(p, n->reachable, STALE_MS);
+    bool serves = p->served.holds || (shows_work && !has_lasted(p, n->worked_on, p->start_ms / 2));
     bool is_ordered_away = (p->status.maintenance >> step->node & 1) != 0;
     bool is_ours = step->node == p->status.owner || (n->is_rescued && !is_ordered_away);
 

@@ -208,10 +208,13 @@ static void forget_role_probes(struct promise *p, int node)
 static void update_node(struct promise *p, int node)
 {
     struct promise_node *n = &p->node[node];
-    bool is_rejected = node == p->status.owner && p->status.own_health == GROUP_NO;
     bool was_healthy = has_lasted(p, n->healthy, 3 * p->notice_ms);
 
     n->can = ability_assess(p->sim, node);
+
+    bool is_rejected =
+        node == p->status.owner && (p->status.own_health == GROUP_NO || n->can.fails_probe);
+
     forget_role_probes(p, node);
     n->outage_probes &= p->sim->count.client ? 0 : n->failed_probes;
     period_set(p, &n->reachable, n->can.is_reachable);
@@ -220,6 +223,7 @@ static void update_node(struct promise *p, int node)
     period_set(p, &n->instance, n->can.has_instance);
     period_set(p, &n->worked_on, n->can.is_worked_on);
     period_set(p, &n->hidden, p->sim->node[node].hides_ports);
+    period_set(p, &n->rejects, p->sim->node[node].blocks_login);
     period_set(p, &n->unready, n->can.fails_check);
     period_set(p, &n->faulty, n->can.has_defect || n->failed_probes != 0 || is_rejected);
     period_set(p, &n->healthy, n->can.can_start && n->can.has_services && n->failed_probes == 0);

@@ -68,9 +68,10 @@ static void assess_server(const struct sim *sim, int node, struct ability *a)
     bool has_login = !at->locked && !at->disk_hangs && !at->old.exists;
     bool reaches_share = ability_is_link_clean(sim, place, SIM_SHARE) && !at->share_cut;
     bool has_ports = !at->ports_occupied && !at->hides_ports;
-    bool has_requirements =
-        !sim_is_requirement_down(sim, node) && !has_failing_stub(sim, node, SIM_STUB_PROBE);
+    bool fails_probe = has_failing_stub(sim, node, SIM_STUB_PROBE);
+    bool has_requirements = !sim_is_requirement_down(sim, node) && !fails_probe;
 
+    a->fails_probe = fails_probe;
     a->is_reachable = is_awake && has_login && ability_is_link_clean(sim, controller, place);
     a->is_silent = !is_awake || !model_is_link_up(sim, controller, place);
     a->has_share = !sim->needs_share || (reaches_share && model_is_share_usable(sim, node));

@@ -26,6 +26,7 @@ struct ability {
     bool can_stop;     /* a stop would succeed, and could be confirmed */
     bool can_start;    /* after a stop and a start, clients would be served */
     bool has_services; /* the services that run on all nodes work */
+    bool fails_probe;  /* a probe of the policy fails, whether or not the node answers */
     bool fails_check;  /* a readiness check fails */
     int64_t start_ms;  /* duration of the slowest start */
 };

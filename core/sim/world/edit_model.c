@@ -85,7 +85,7 @@ void sim_reload_resources(struct sim *sim, const struct sim_declaration *declara
 void edit_model_note_stop(struct sim *sim, const struct sim_resource *resource)
 {
     if (resource->added && resource->up && sim->now_ms - resource->up_since_ms >= PROVEN_MS) {
-        mark_resource(sim, resource->name, false, false);
+        mark_resource(sim, resource->name, false, true);
     }
 }
 

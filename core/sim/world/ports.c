@@ -102,13 +102,29 @@ static bool is_port_used(const struct sim *sim, const struct sim_node *node, int
     return false;
 }
 
-/* True if the port depends on this service. The unnamed "service" stands for all services, and a
- * port without a known owner depends on every service. */
-static bool serves_port(
-    const struct sim *sim, const struct sim_node *node, const char *resource, int port)
+/* True if a reload has added the service beside an older one. */
+static bool is_addition(const struct sim_node *node, const struct sim_resource *resource)
 {
-    return strcmp(resource, "service") == 0 || is_known_port(sim, resource, port) ||
-           !is_port_used(sim, node, port);
+    for (int i = 0; resource->added && i < node->n_resources; i++) {
+        const struct sim_resource *other = &node->resource[i];
+
+        if (sim_is_service_resource(other->name) && !other->added && !other->optional) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if the port depends on this service. The unnamed "service" stands for all services, and a
+ * port without a known owner depends on every service but an addition. */
+static bool serves_port(
+    const struct sim *sim, const struct sim_node *node, const struct sim_resource *resource,
+    int port)
+{
+    if (strcmp(resource->name, "service") == 0 || is_known_port(sim, resource->name, port)) {
+        return true;
+    }
+    return !is_addition(node, resource) && !is_port_used(sim, node, port);
 }
 
 bool ports_is_service_broken(const struct sim *sim, int node, int port, bool *slow)
@@ -122,7 +138,7 @@ bool ports_is_service_broken(const struct sim *sim, int node, int port, bool *sl
         const struct sim_resource *resource = &at->resource[i];
 
         if ((resource->slow || sim_has_errors(resource)) &&
-            sim_is_service_resource(resource->name) && serves_port(sim, at, resource->name, port)) {
+            sim_is_service_resource(resource->name) && serves_port(sim, at, resource, port)) {
             *slow |= resource->slow;
             broken |= sim_has_errors(resource);
         }
@@ -141,7 +157,7 @@ enum event_end ports_connect(const struct sim *sim, int node, int port, bool con
 
         if (!sim_is_service_resource(resource->name) ||
             (resource->up && (!resource->hung || connect_only)) ||
-            edit_model_is_optional(at, resource) || !serves_port(sim, at, resource->name, port)) {
+            edit_model_is_optional(at, resource) || !serves_port(sim, at, resource, port)) {
             continue;
         }
         if (!resource->up) {
@@ -160,7 +176,7 @@ const struct sim_resource *ports_find_listener(const struct sim *sim, int node, 
         const struct sim_resource *resource = &at->resource[i];
 
         if (resource->up && sim_is_service_resource(resource->name) &&
-            serves_port(sim, at, resource->name, port)) {
+            serves_port(sim, at, resource, port)) {
             return resource;
         }
     }

@@ -263,7 +263,7 @@ struct sim_resource {
     int64_t seen_ms;      /* time when a status check reported the manual start */
     int version;          /* configuration version that started the resource; see edit_model.c */
     bool optional;        /* a configuration edit has added or removed the resource */
-    bool added;           /* it has added it, and the resource has not worked yet */
+    bool added;           /* it has added it; `optional` then ends once it has worked */
     bool was_up;          /* the resource ran on the node's old machine, before SIM_REPLACE */
     uint8_t copy;         /* state flags of a replicated disk; see replica.c */
     int64_t restarted_ms; /* when a person's restart makes the unit active; 0: no such restart */
