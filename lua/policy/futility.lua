@@ -23,10 +23,19 @@ local function is_failing(observed)
     return observed.failed or observed.last == "failed"
 end
 
--- A brief loss of the network fails all probes, and the login may be the first to pass again.
+-- A brief loss of the network fails all probes. The login or a status check may be the first to get an answer again.
 local function explain_lost_contact(list, node)
     local login = list.login and node[list.login]
-    if login and not login.unknown and login.last == "ok" and login.run == 1 and login.seen_for < CONNECT_TIME_MAX then
+    if not login or login.unknown then
+        return nil
+    end
+    local has_just_returned
+    if login.last == "ok" then
+        has_just_returned = login.run == 1 and login.seen_for < CONNECT_TIME_MAX
+    elseif login.last == "failed" and node.silent == false then
+        has_just_returned = not login.failed or login.since_for < CONNECT_TIME_MAX
+    end
+    if has_just_returned then
         return node.name .. " has only just answered again: waiting for new probes"
     end
     return nil

@@ -36,9 +36,10 @@ struct promise_node {
     bool is_clear;           /* as baton-promises(7) defines it */
     bool is_spared;          /* it has been clear during its maintenance */
     bool is_rescued, has_hung_watcher;
-    bool is_unrepaired; /* Baton's last start there has not made the service work */
-    bool owes_message;  /* it was a healthy standby, and no message has followed its loss */
-    int tries;          /* failovers from a working service to it since the last new fault */
+    bool is_unrepaired;      /* Baton's last start there has not made the service work */
+    uint32_t uncured_probes; /* the probes that showed that, if the status did not */
+    bool owes_message;       /* it was a healthy standby, and no message has followed its loss */
+    int tries;               /* failovers from a working service to it since the last new fault */
 
     /* In this outage: */
     bool is_tried;

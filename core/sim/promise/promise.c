@@ -167,6 +167,8 @@ void promise_note_probe(
     if (outcome == GROUP_OK) {
         p->passed_probes |= bit;
         n->failed_probes &= ~bit;
+        n->is_unrepaired &= n->uncured_probes != bit;
+        n->uncured_probes &= ~bit;
     }
     if (outcome != GROUP_FAIL || !could_pass || p->policy.probe[probe].warn_only ||
         rules->role == GROUP_ROLE_UPLINK) {
@@ -372,6 +374,7 @@ static void end_move(struct promise *p, const struct promise_move *move)
     if (has_started && is_undisturbed && n->failing.holds && n->can.can_stop && n->can.has_share &&
         !n->can.can_start) {
         n->is_unrepaired = true;
+        n->uncured_probes = n->can.shows_defect ? 0 : n->outage_probes;
         n->failed_resource = n->can.hangs ? -1 : n->can.failed;
     }
 }
