@@ -13,8 +13,8 @@ foreach(folder lab live windows unit fuzz bench)
 endforeach()
 
 # The library that tests/decisions/model.py calls.
-add_library(baton_situation SHARED ${PROJECT_SOURCE_DIR}/core/engine/group/decision/situation.c
-            ${PROJECT_SOURCE_DIR}/core/engine/group/decision/decision.c)
+add_library(baton_situation SHARED ${PROJECT_SOURCE_DIR}/core/engine/group/tables/situation.c
+            ${PROJECT_SOURCE_DIR}/core/engine/group/tables/decision.c)
 
 add_custom_target(demo DEPENDS batond baton loopback_init)
 add_custom_target(demo-smartermail DEPENDS batond baton windows_lab)

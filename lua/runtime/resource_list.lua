@@ -233,7 +233,7 @@ end
 
 -- What the engine knows. `i` is an index of `judged`. ---------------------------------------------------------
 
---- Returns the condition, and the name of its row in core/engine/group/health/condition.c (nil for "idle").
+--- Returns the condition, and the name of its row in core/engine/group/knowledge/health/condition.c (nil for "idle").
 ---@return "unknown"|"idle"|"pending"|"working"|"waiting"|"starting"|"suspect"|"failed", string?
 function List:get_condition(node, i)
     return self.host.get_condition(node, i)

@@ -1,4 +1,4 @@
-"""ctypes bindings for core/engine/group/decision/situation.c, with the types read from the C source.
+"""ctypes bindings for core/engine/group/tables/situation.c, with the types read from the C source.
 $SITUATION is the path of its library."""
 import ctypes
 import os
@@ -8,7 +8,7 @@ import re
 C = ctypes.CDLL(os.environ["SITUATION"])
 GROUP = pathlib.Path(__file__).resolve().parents[2] / "core/engine/group"
 SOURCE = re.sub(r"/\*.*?\*/", "", "".join((GROUP / name).read_text() for name in (
-    "../../base/site.h", "rules.h", "decision/decision.h", "decision/decision.c", "decision/situation.h")), flags=re.S)
+    "../../base/site.h", "rules.h", "tables/decision.h", "tables/decision.c", "tables/situation.h")), flags=re.S)
 TYPES = {"bool": ctypes.c_bool, "int": ctypes.c_int, "unsigned": ctypes.c_uint}
 
 

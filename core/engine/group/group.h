@@ -10,6 +10,9 @@
  *                           ^                   |
  *                    owner, intent              +-> move: shown to users
  *
+ * The code has five layers, each in a directory: entry, decision, action, knowledge and tables. A
+ * layer calls only those after it. Its internal.h says what it answers, and what it may change.
+ *
  * A move results from several lookups in the decision table: stop or fence the old node until all
  * nodes but the target are clear, then grant the next epoch and start the resources. A step that
  * starts or fences anything waits in GROUP_STEP_RECORDING until GROUP_EV_RECORDED has acknowledged
@@ -36,8 +39,8 @@
 #define BATON_ENGINE_GROUP_GROUP_H
 
 #include "base/error.h"
-#include "engine/group/decision/decision.h"
 #include "engine/group/events.h"
+#include "engine/group/tables/decision.h"
 
 /* Creates a group in its start-up phase, with all nodes in state Unknown. The setup's site must
  * come from a validated configuration, and its rules from a loaded policy. */

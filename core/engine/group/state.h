@@ -2,9 +2,9 @@
 #ifndef BATON_ENGINE_GROUP_STATE_H
 #define BATON_ENGINE_GROUP_STATE_H
 
-#include "engine/group/decision/decision.h"
-#include "engine/group/health/condition.h"
+#include "engine/group/knowledge/health/condition.h"
 #include "engine/group/rules.h"
+#include "engine/group/tables/decision.h"
 
 enum group_outcome {
     GROUP_UNKNOWN = 0,

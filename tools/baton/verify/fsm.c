@@ -3,8 +3,8 @@
 
 #include "api/status/fsm_json.h"
 #include "engine/fsm/fsm.h"
-#include "engine/group/decision/decision.h"
-#include "engine/group/health/condition.h"
+#include "engine/group/knowledge/health/condition.h"
+#include "engine/group/tables/decision.h"
 #include "system/spawn.h"
 
 #include <errno.h>

@@ -1,6 +1,6 @@
 /* Tests the decision table: each possible set of facts selects a row, and no row causes a
  * split brain or a needless outage. */
-#include "engine/group/decision/decision.h"
+#include "engine/group/tables/decision.h"
 #include "unit.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* Tests the group's invariant checks by simulating bugs: each broken invariant must freeze the
  * group and drop all pending steps. Also tests journal replay and the validation of rules. */
-#include "engine/group/internal.h"
+#include "engine/group/entry/internal.h"
 #include "engine/group/memory.h"
 #include "fixtures/simulated/fixture_site.h"
 #include "fixtures/simulated/group_fixture.h"
@@ -231,7 +231,7 @@ TEST(full_move_history_drops_the_oldest_move)
 
     for (i = 0; i < GROUP_MOVES_MAX + 5; i++) {
         s.group->now_ms++;
-        group_record_failover(s.group);
+        owner_count_failover(s.group);
     }
     ck_assert_int_eq(s.group->n_moves, GROUP_MOVES_MAX);
     ck_assert_int_eq(s.group->move_ms[GROUP_MOVES_MAX - 1], s.group->now_ms);

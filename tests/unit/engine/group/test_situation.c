@@ -1,6 +1,6 @@
 /* Tests the path from the state of the servers to an operation. For every situation of two servers,
  * the chosen row must cause neither a split brain nor a needless outage. */
-#include "engine/group/decision/situation.h"
+#include "engine/group/tables/situation.h"
 #include "unit.h"
 
 #include <stdio.h>

@@ -1,0 +1,64 @@
+/* Layer 2 of 5, the decision: what is next?
+ *
+ * It accepts or refuses requests, looks up the decision table, and begins or interrupts operations.
+ * It changes what is wanted: the operator's order, the proposed repair, and the delays that a
+ * command lifts. It runs no step itself.
+ *
+ *   decide.c      looks up the matching row, and executes it: begin at decide_run
+ *   facts.c       builds the input of the decision table
+ *   admission.c   checks whether a move or repair is allowed, and explains a refusal
+ *   commands.c    executes the policy's proposals and the operator's commands
+ *   wanted.c      pauses, resumes, stops, starts and restarts the group */
+#ifndef BATON_ENGINE_GROUP_DECISION_INTERNAL_H
+#define BATON_ENGINE_GROUP_DECISION_INTERNAL_H
+
+#include "engine/group/action/internal.h"
+
+/* decide.c */
+/* Runs the operations that the decision table selects, until the group has to wait. */
+void decide_run(struct group *g, struct group_effects *fx);
+
+/* facts.c */
+bool facts_is_held(const struct group *g);
+/* Returns a node besides `node` that may run the service, or GROUP_NOBODY. */
+int facts_find_other_instance(const struct group *g, int node);
+/* Builds the decision table's input for the move request `intent`, as if no operation ran. */
+void facts_gather(const struct group *g, const struct group_intent *intent, struct situation *now);
+int64_t facts_next_wakeup_ms(const struct group *g);
+
+/* admission.c */
+int admission_find_target(const struct group *g, int except);
+/* Checks whether the decision table would act on this move request. BATON_REFUSED says why not. */
+enum baton_err admission_check_intent(
+    const struct group *g, struct group_intent intent, struct baton_error *error);
+/* Checks whether the decision table would run the remediation in g->repair. */
+enum baton_err admission_check_repair(const struct group *g, struct baton_error *error);
+enum baton_err admission_check_group(
+    const struct group *g, bool by_operator, struct baton_error *error);
+
+/* commands.c */
+enum baton_err commands_propose_move(
+    struct group *g, struct group_effects *fx, const struct group_event *ev,
+    struct baton_error *error);
+/* Queues the policy's remediation if it is allowed and safe. */
+enum baton_err commands_propose_repair(
+    struct group *g, const struct group_event *ev, struct baton_error *error);
+enum baton_err commands_execute(
+    struct group *g, struct group_effects *fx, const struct group_event *ev,
+    struct baton_error *error);
+
+/* wanted.c */
+/* Execute `baton pause`, `resume`, `stop`, `start` and `restart`. */
+enum baton_err wanted_pause(
+    struct group *g, struct group_effects *fx, const char *why, struct baton_error *error);
+enum baton_err wanted_resume(
+    struct group *g, struct group_effects *fx, const char *why, struct baton_error *error);
+enum baton_err wanted_stop(
+    struct group *g, struct group_effects *fx, const char *why, struct baton_error *error);
+enum baton_err wanted_start(
+    struct group *g, struct group_effects *fx, const char *why, struct baton_error *error);
+enum baton_err wanted_restart(struct group *g, const char *why, struct baton_error *error);
+/* Takes a stopped group from its owner, once that node is confirmed stopped. */
+void wanted_release_stopped(struct group *g, struct group_effects *fx);
+
+#endif

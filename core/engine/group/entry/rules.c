@@ -1,0 +1,57 @@
+/* Validates the rules from a policy, and carries state over when a reload replaces them. */
+#include "base/memory.h"
+#include "internal.h"
+
+#include <string.h>
+
+enum baton_err group_check_exclusive(const struct group_rules *rules, struct baton_error *error)
+{
+    for (int i = 0; i < rules->n_resources; i++) {
+        if (rules->resource[i].exclusive) {
+            return BATON_OK;
+        }
+    }
+    return baton_fail(
+        error, BATON_INVALID,
+        "the group has no resource that runs on only one node: add an address or a service");
+}
+
+/* Allocates the move's step list, with room for a stop with kills, a fence and a start. */
+void rules_allocate_steps(struct group *g)
+{
+    g->steps_max = 3 * (g->rules.n_resources + g->rules.n_fences) + g->n_nodes + 8;
+    memory_free(g->move.steps);
+    g->move.steps = memory_calloc((size_t)g->steps_max, sizeof g->move.steps[0]);
+    g->move.n_steps = 0;
+}
+
+enum baton_err group_check_reload(const struct group *group, struct baton_error *error)
+{
+    if (group->operation.row != NULL) {
+        return baton_fail(
+            error, BATON_REFUSED, "group %s: a %s is under way: reload when it has ended",
+            group->name,
+            group->move.kind != GROUP_MOVE_NONE ? group_move_kind_name(group->move.kind)
+                                                : "request to etcd");
+    }
+    return BATON_OK;
+}
+
+enum baton_err group_set_rules(
+    struct group *group, const struct group_rules *rules, struct baton_error *error)
+{
+    if (group_check_reload(group, error) != BATON_OK) {
+        return BATON_REFUSED;
+    }
+    for (int i = 0; i < group->n_nodes; i++) {
+        belief_remap_resources(group, i, rules);
+        node_remap_probes(group, i, rules);
+        failures_reset_repairs(group, i);
+    }
+    override_remap_probes(group, rules);
+    group->rules = *rules;
+    rules_allocate_steps(group);
+    node_mark_inactive_probes(group);
+    transition_set_guards(group, NULL);
+    return BATON_OK;
+}

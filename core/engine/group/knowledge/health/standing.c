@@ -1,0 +1,467 @@
+/* Keeps the failure of a node's service until the same check passes on that node. A check is a
+ * probe, or the status of the resources. A stopped service can't be probed, so the failure outlasts
+ * stops and moves.
+ *
+ *   NONE → SUSPECTED → UNREPAIRED → NONE
+ *
+ * A start or repair also fails if its server dies or reboots. So the node is unrepaired only once
+ * it has answered a later status check from the same boot. */
+#include "engine/group/knowledge/internal.h"
+#include "engine/group/memory.h"
+
+#define ERROR_REPLY 400 /* a probe's value from here up is an error code that the service sent */
+
+static uint32_t hash_probe(const struct group *g, int probe)
+{
+    return (uint32_t)(text_hash(TEXT_HASH, g->rules.probe[probe].name) % UINT32_MAX) + 1;
+}
+
+int standing_find_probe(const struct group *g, int node)
+{
+    uint32_t check = g->node[node].standing.kept.check;
+
+    for (int i = 0; check != 0 && i < g->rules.n_probes; i++) {
+        if (hash_probe(g, i) == check) {
+            return i;
+        }
+    }
+    return -1;
+}
+
+bool group_is_unrepaired(const struct group *group, int node)
+{
+    return group->node[node].standing.kept.unrepaired;
+}
+
+bool group_awaits_cure(const struct group *group, int node)
+{
+    return group_is_unrepaired(group, node) || group->node[node].standing.suspected;
+}
+
+/* A policy has seen a failure only after the event that brought it. */
+bool standing_is_tolerated(const struct group *g, int node, int probe)
+{
+    const struct group_node_health *health = &g->node[node].health;
+
+    return health->verdict == GROUP_YES && health->probe[probe].status == GROUP_FAIL &&
+           health->probe[probe].since_ms < g->now_ms;
+}
+
+/* Returns how well a failure of the probe explains that of the service; 0: not at all. */
+static int rank_probe(const struct group_probe_rules *rules)
+{
+    bool tests_service = rules->role == GROUP_ROLE_NONE || rules->role == GROUP_ROLE_CLIENTS;
+
+    if (rules->needed) {
+        return 3;
+    }
+    if (rules->own) {
+        return 2;
+    }
+    return tests_service && rules->on == GROUP_ON_OWNER;
+}
+
+/* Returns true if the probe has not run since Baton has started a part of the service with success.
+ */
+static bool is_result_outdated(const struct group *g, int node, int probe)
+{
+    const struct group_node *n = &g->node[node];
+
+    for (int i = 0; i < g->rules.n_resources && !g->rules.probe[probe].needed; i++) {
+        if (!g->rules.resource[i].address &&
+            n->status.resource[i].history.verified_ms > n->health.probe[probe].seen_ms) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the failing probe that best explains the failure, or -1. Of equals it is the last to
+ * fail, because the policy has put up with the others. */
+static int choose_probe(const struct group *g, int node)
+{
+    const struct group_health *probe = g->node[node].health.probe;
+    int best = -1, best_rank = 0;
+
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        int rank = rank_probe(&g->rules.probe[i]);
+
+        if (rank == 0 || probe[i].resting || probe[i].last != GROUP_FAIL ||
+            is_result_outdated(g, node, i)) {
+            continue;
+        }
+        bool is_later = rank == best_rank && probe[i].passed_ms > probe[best].passed_ms;
+
+        if (rank > best_rank || is_later) {
+            best = i;
+            best_rank = rank;
+        }
+    }
+    return best;
+}
+
+bool standing_is_working(const struct group *g, int node)
+{
+    uint32_t failed = group_failed_probes(g, node);
+
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        const struct group_probe_rules *rules = &g->rules.probe[i];
+        bool tests_port = rules->role == GROUP_ROLE_NONE && rules->answers;
+
+        if ((failed >> i & 1) != 0 && (rank_probe(rules) > 0 || tests_port)) {
+            return false;
+        }
+    }
+    return serving_works(g, node) && !serving_lacks_requirement(g, node);
+}
+
+/* Returns true if the service is down, and Baton has not tried to start it on `node` since. */
+static bool is_untried(const struct group *g, int node)
+{
+    return g->down_since_ms != GROUP_NEVER_MS &&
+           g->node[node].standing.attempt_ms < g->down_since_ms;
+}
+
+bool standing_has_untried_target(const struct group *g, int except)
+{
+    for (int i = 0; i < g->n_nodes; i++) {
+        bool is_fit = g->node[i].health.ok == GROUP_YES && !serving_lacks_requirement(g, i);
+
+        if (i != except && is_fit && is_untried(g, i) && group_is_move_allowed(g, i)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool standing_is_return(const struct group *g, int node)
+{
+    return node == g->home && g->owner != GROUP_NOBODY && g->owner != node &&
+           group_awaits_cure(g, g->owner);
+}
+
+static void set_failure(struct group *g, int node, int probe, const char *why)
+{
+    struct group_standing *s = &g->node[node].standing;
+
+    s->kept.check = probe >= 0 ? hash_probe(g, probe) : 0;
+    s->kept.passed_epoch = 0;
+    s->failed_ms = g->now_ms;
+    SET_TEXT(s->kept.why, why);
+}
+
+static void suspect(struct group *g, int node, int probe, const char *why)
+{
+    if (node == g->owner && !g->shadow) {
+        set_failure(g, node, probe, why);
+        g->node[node].standing.suspected = true;
+    }
+}
+
+void standing_suspect(struct group *g, int node, const char *why)
+{
+    int probe = choose_probe(g, node);
+    uint32_t uncured = progress_is_on_node(g, node) ? recheck_failed_probes(g) : 0;
+
+    if (probe < 0 && uncured != 0) {
+        probe = __builtin_ctz(uncured);
+    }
+    suspect(g, node, probe, why);
+}
+
+void standing_begin_attempt(struct group *g, int node)
+{
+    g->node[node].standing.attempt_ms = g->now_ms;
+    g->node[node].standing.boot = g->node[node].status.known_boot;
+}
+
+void standing_restore(struct group *g, const struct group_memory *memory, int node)
+{
+    g->node[node].standing.kept = memory->failure[node];
+}
+
+void standing_assume(struct group *g, int node)
+{
+    set_failure(g, node, -1, "its last start or repair has failed");
+    g->node[node].standing.kept.unrepaired = true;
+}
+
+static void end_failure(struct group *g, struct group_effects *fx, int node, const char *why)
+{
+    struct group_standing *s = &g->node[node].standing;
+
+    if (s->kept.unrepaired) {
+        effects_add_note(g, fx, node, GROUP_NOTE_REPAIRED, why);
+    }
+    s->kept = (struct group_failure){0};
+    s->suspected = false;
+}
+
+void standing_handle_response(
+    struct group *g, struct group_effects *fx, int node, int64_t requested_ms)
+{
+    struct group_node *n = &g->node[node];
+    struct group_standing *s = &n->standing;
+    bool has_rebooted = s->boot != 0 && s->boot != n->status.known_boot;
+
+    if (n->status.shutting_down && node == g->owner && s->epoch == g->epoch) {
+        end_failure(g, fx, node, "the service has failed because the server is shutting down");
+    }
+    if (has_rebooted || n->status.shutting_down) {
+        s->suspected = false;
+        s->attempt_ms = 0;
+    }
+    s->boot = n->status.known_boot;
+    if (!s->suspected || requested_ms < s->failed_ms) {
+        return;
+    }
+    if (!s->kept.unrepaired) {
+        s->epoch = g->epoch;
+        effects_add_notice(
+            fx, GROUP_NOTICE_NOTED, node, "%s is unrepaired: %s", n->name, s->kept.why);
+    }
+    s->suspected = false;
+    s->kept.unrepaired = true;
+    effects_add_note(g, fx, node, GROUP_NOTE_UNREPAIRED, s->kept.why)->value[0] = s->kept.check;
+}
+
+/* Returns true if only the policy's `health` finds fault with the owner, and a repair has not
+ * changed that. */
+static bool has_verdict_outlasted_repair(const struct group *g)
+{
+    const struct group_node *n = &g->node[g->owner];
+    bool was_repaired = n->fsm.state == FSM_DEGRADED && n->standing.attempt_ms >= n->fsm.since_ms;
+
+    return was_repaired && n->health.verdict == GROUP_NO && group_failed_probes(g, g->owner) == 0 &&
+           serving_works(g, g->owner);
+}
+
+void standing_begin_move(struct group *g, struct group_effects *fx)
+{
+    int target = g->intent.target;
+
+    if (g->intent.by_operator || g->owner == GROUP_NOBODY) {
+        return;
+    }
+    if (g->intent.kind == GROUP_MOVE_FAILBACK && group_is_unrepaired(g, target)) {
+        g->node[target].standing.kept.retried = true;
+        effects_add_note(g, fx, target, GROUP_NOTE_RETRIED, "an all-clear tries the node again");
+    }
+    if (g->intent.kind != GROUP_MOVE_FAILOVER || group_awaits_cure(g, g->owner) ||
+        !serving_runs_all(g, g->owner)) {
+        return;
+    }
+    int probe = choose_probe(g, g->owner);
+
+    if (probe >= 0) {
+        /* A node that is left without a repair keeps its failed probe, but is not unrepaired. */
+        set_failure(g, g->owner, probe, g->node[g->owner].health.why);
+    } else if (has_verdict_outlasted_repair(g)) {
+        suspect(g, g->owner, -1, g->node[g->owner].health.why);
+    }
+}
+
+/* Returns true if the node's failed check is not a probe that still counts against it. */
+static bool is_probe_cured(const struct group *g, int node)
+{
+    const struct group_node *n = &g->node[node];
+    int probe = standing_find_probe(g, node);
+
+    if (probe < 0) {
+        return true;
+    }
+    const struct group_health *h = &n->health.probe[probe];
+
+    if (h->seen_ms <= n->standing.failed_ms) {
+        return false;
+    }
+    if (h->last == GROUP_OK) {
+        return h->status != GROUP_FAIL;
+    }
+    return node == g->owner && standing_is_tolerated(g, node, probe);
+}
+
+void standing_handle_start(struct group *g, struct group_effects *fx, int node)
+{
+    if (serving_runs_all(g, node) && is_probe_cured(g, node)) {
+        end_failure(g, fx, node, "the service has started, and the failed check has passed");
+    }
+}
+
+/* Returns true if each probe that a failed start may have waited for has run since, and passed. */
+static bool have_probes_passed(const struct group *g, int node)
+{
+    const struct group_node *n = &g->node[node];
+
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        const struct group_probe_rules *rules = &g->rules.probe[i];
+        const struct group_health *h = &n->health.probe[i];
+        bool is_relevant = rank_probe(rules) > 0 && rules->on == GROUP_ON_OWNER && !rules->seldom;
+        bool fails = h->last == GROUP_FAIL && !standing_is_tolerated(g, node, i);
+        bool is_open = fails || h->seen_ms <= n->standing.failed_ms;
+
+        if (is_relevant && is_open) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool is_cured(const struct group *g, int node)
+{
+    const struct group_node *n = &g->node[node];
+    bool is_probe = standing_find_probe(g, node) >= 0;
+
+    if (node != g->owner) {
+        return is_probe && is_probe_cured(g, node);
+    }
+    if (progress_is_on_node(g, node) || !serving_runs_all(g, node) ||
+        n->status.seen_ms <= n->standing.failed_ms) {
+        return false;
+    }
+    return is_probe ? is_probe_cured(g, node) : have_probes_passed(g, node);
+}
+
+/* Returns true if the check that has failed on `node` passes on the owner. */
+static bool passes_on_owner(const struct group *g, int node)
+{
+    int probe = standing_find_probe(g, node);
+
+    if (probe < 0) { /* A resource in a crash loop runs for moments. */
+        return g->node[g->owner].failures.proven && serving_works(g, g->owner);
+    }
+    return g->node[g->owner].health.probe[probe].last == GROUP_OK;
+}
+
+/* Notices that the owner's last start or repair, which ended well, has not cured the service. */
+static void review_attempt(struct group *g)
+{
+    const struct group_node *n = &g->node[g->owner];
+    bool fails_after_attempt = n->health.ok == GROUP_NO && n->standing.attempt_ms != 0;
+    bool is_at_rest = g->wanted == GROUP_WANT_RUNNING && !group_is_busy(g);
+    int probe;
+
+    if (!fails_after_attempt || !is_at_rest || group_awaits_cure(g, g->owner) ||
+        !serving_is_seen(g, g->owner)) {
+        return;
+    }
+    probe = choose_probe(g, g->owner);
+    bool has_relapsed = n->failures.given_up && n->status.failing_ms != 0;
+    bool has_never_passed = probe >= 0 && n->health.probe[probe].status == GROUP_FAIL &&
+                            n->health.probe[probe].passed_ms < n->standing.attempt_ms &&
+                            n->health.probe[probe].since_ms >= n->health.since_ms;
+
+    if (has_relapsed || has_never_passed) {
+        suspect(g, g->owner, probe, n->health.why);
+    }
+}
+
+static void update_failure(struct group *g, struct group_effects *fx, int node)
+{
+    struct group_standing *s = &g->node[node].standing;
+    bool has_other_owner = g->owner != GROUP_NOBODY && g->owner != node;
+
+    if (g->node[node].status.running == GROUP_UNSURE) {
+        s->suspected = false;
+    }
+    if (is_cured(g, node)) {
+        end_failure(g, fx, node, "the failed check has passed");
+    } else if (has_other_owner && s->kept.passed_epoch == 0 && passes_on_owner(g, node)) {
+        s->kept.passed_epoch = g->epoch;
+        if (s->kept.unrepaired) {
+            effects_add_note(
+                g, fx, node, GROUP_NOTE_OWN_FAULT, "the failed check passes on the active node");
+        }
+    }
+}
+
+void standing_update(struct group *g, struct group_effects *fx)
+{
+    for (int i = 0; i < g->n_nodes; i++) {
+        if (g->node[i].standing.kept.why[0] != '\0') {
+            update_failure(g, fx, i);
+        }
+    }
+    if (g->owner != GROUP_NOBODY) {
+        review_attempt(g);
+    }
+}
+
+/* Returns whether the owner accepts connections on a port; GROUP_UNSURE if no probe tests one. */
+static enum group_answer is_any_port_open(const struct group *g)
+{
+    enum group_answer answer = GROUP_UNSURE;
+
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        const struct group_health *h = &g->node[g->owner].health.probe[i];
+
+        if (g->rules.probe[i].own && g->rules.probe[i].response_timeout_ms > 0) {
+            if (h->last == GROUP_OK || h->value >= ERROR_REPLY) {
+                return GROUP_YES;
+            }
+            answer = GROUP_NO;
+        }
+    }
+    return answer;
+}
+
+/* The start of an address also fails if the service answers there with an error. Only the next
+ * report shows whether the node has the address. */
+static bool lacks_address(const struct group *g, int resource)
+{
+    const struct group_node_status *status = &g->node[g->owner].status;
+    const struct group_resource *r = &status->resource[resource];
+    bool has_just_failed =
+        r->status.state == GROUP_RESOURCE_FAILED && r->condition.since_ms == status->seen_ms;
+
+    return g->rules.resource[resource].address && !condition_is_in_place(g, r) && !has_just_failed;
+}
+
+/* Returns true if clients can connect to some resource of the owner. A service without a port
+ * counts while it runs and its checks pass. */
+static bool accepts_connections(const struct group *g)
+{
+    const struct group_node *n = &g->node[g->owner];
+    enum group_answer is_open = is_any_port_open(g);
+
+    if (!serving_is_seen(g, g->owner) || n->status.running == GROUP_NO ||
+        serving_find_lost_requirement(g, g->owner) >= 0) {
+        return false;
+    }
+    for (int i = 0; i < g->rules.n_resources; i++) {
+        if (lacks_address(g, i)) {
+            return false;
+        }
+    }
+    if (is_open == GROUP_UNSURE) {
+        return serving_works(g, g->owner);
+    }
+    return is_open == GROUP_YES;
+}
+
+/* Returns true if the owner has lost its network or its disk, and `node` has not. */
+static bool has_better_server(const struct group *g, int node)
+{
+    uint32_t failed = group_failed_probes(g, g->owner);
+
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        enum group_probe_role role = g->rules.probe[i].role;
+        bool is_vital = role == GROUP_ROLE_GATEWAY || role == GROUP_ROLE_DISK;
+
+        if (is_vital && (failed >> i & 1) != 0 && g->node[node].health.probe[i].last == GROUP_OK) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool standing_is_common(const struct group *g, int node)
+{
+    const struct group_failure *failure = &g->node[node].standing.kept;
+
+    if (failure->why[0] == '\0' || g->owner == GROUP_NOBODY || g->owner == node) {
+        return false;
+    }
+    return failure->passed_epoch == 0 && g->node[g->owner].health.ok != GROUP_YES &&
+           accepts_connections(g) && !has_better_server(g, node);
+}

@@ -1,0 +1,60 @@
+/* Answers what is under way: the requested move, the operation and its step. Changes nothing. */
+#include "internal.h"
+
+bool group_is_busy(const struct group *group)
+{
+    return group->operation.row != NULL || group->intent.kind != GROUP_MOVE_NONE;
+}
+
+bool progress_is_planned(const struct group *g)
+{
+    return group_move_is_planned(g->intent.kind);
+}
+
+bool progress_moves_node(const struct group *g, int node)
+{
+    return g->intent.kind != GROUP_MOVE_NONE && (node == g->intent.target || node == g->owner);
+}
+
+bool progress_has_operation(const struct group *g, enum decision_operation operation)
+{
+    return g->operation.row != NULL && g->operation.row->operation == operation;
+}
+
+bool progress_is_on_node(const struct group *g, int node)
+{
+    return g->operation.row != NULL && g->operation.node == node;
+}
+
+bool progress_is_ordered(const struct group *g)
+{
+    return g->operation.row != NULL && (g->operation.row->needs & DECISION_ORDERED) != 0;
+}
+
+bool progress_is_preemptible(const struct group *g)
+{
+    return g->operation.row == NULL || g->operation.row->needs == DECISION_UPKEEP;
+}
+
+bool progress_is_starting(const struct group *g, int node, int resource)
+{
+    const struct group_step_state *step = &g->operation.step;
+
+    return progress_is_on_node(g, node) && step->kind == GROUP_STEP_START &&
+           step->status == GROUP_STEP_RUNNING && step->action == resource;
+}
+
+bool progress_step_starts(const struct group *g)
+{
+    const struct group_step_state *step = &g->operation.step;
+    bool repairs_service =
+        step->kind == GROUP_STEP_REMEDIATION && !g->rules.remediation[step->action].requirement;
+
+    return step->kind == GROUP_STEP_START || repairs_service;
+}
+
+/* Returns true if journal writes must not be batched, because a step waits for one. */
+bool group_awaits_journal(const struct group *group)
+{
+    return group->operation.row != NULL && group->operation.step.status == GROUP_STEP_RECORDING;
+}
