@@ -33,20 +33,13 @@ local function explain_failed_probes(list, node, i)
     return ("%s failed: %s"):format(table.concat(failed, ", "), node[failed[1]].detail)
 end
 
--- Returns why a resource needs a restart, or nil. The engine chooses the resources to restart. A resource that runs is
--- left alone while the policy calls its node healthy.
+-- Returns why a resource needs a restart, or nil. The engine chooses the resources to restart.
 local function explain_resource_fault(list, node)
-    local is_excused = list.has_own_health and node.healthy == true
     for i, r in ipairs(list) do
-        local has_own_repair = r.address and list.restores_addresses
-        if list:is_broken(node, i) and not has_own_repair then
-            return list:explain_condition(node, i)
-        end
-        if list:get_condition(node, i) == "failed" and not is_excused then
-            local why = explain_failed_probes(list, node, i)
-            if why then
-                return why
-            end
+        local has_own_repair = r.address and list.restores_addresses and list:is_broken(node, i)
+        local why = not has_own_repair and list:explain_restart(node, i, explain_failed_probes)
+        if why then
+            return why
         end
     end
     return nil

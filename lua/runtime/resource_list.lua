@@ -250,6 +250,24 @@ function List:is_broken(node, i)
     return condition == "failed" and row ~= "probe" and row ~= "started" and row ~= "no-report"
 end
 
+--- Returns why the resource or required service needs a restart, or nil. One that is broken does. One that runs does if
+--- its probes have failed, unless the policy still calls its node healthy.
+---@param node Node
+---@param i integer
+---@param explain_probes fun(list: ResourceList, node: Node, i: integer): string?, string?  judges those probes
+---@return string? why
+---@return string? obstacle  from `explain_probes`: why a restart would not cure them
+function List:explain_restart(node, i, explain_probes)
+    if self:is_broken(node, i) then
+        return self:explain_condition(node, i)
+    end
+    local is_excused = self.has_own_health and node.healthy == true
+    if self:get_condition(node, i) ~= "failed" or is_excused then
+        return nil
+    end
+    return explain_probes(self, node, i)
+end
+
 --- Returns the index of the first resource that List:is_broken, and the reason; or nil.
 ---@param node Node
 ---@param addresses? boolean  true: consider only addresses; false: only other resources; nil: all

@@ -36,35 +36,28 @@ local function find_failing_probe(list, i, node)
     return tables.find(list.judged[i].probe_names, function(name) return node[name].last == "failed" end)
 end
 
--- Returns whether a restart may cure the service. The second result is nil unless the service has failed.
-local function needs_restart(list, i, node)
-    if list:is_broken(node, i) then
-        return true, list:explain_condition(node, i)
-    end
-    local is_excused = list.has_own_health and node.healthy == true
-    if list:get_condition(node, i) ~= "failed" or is_excused then
-        return false
-    end
+-- Describes a failing probe that a restart may cure. Otherwise returns nil, and why no restart would.
+local function explain_failed_probe(list, node, i)
     local name = find_failing_probe(list, i, node)
     if not name then
-        return false
+        return nil
     end
     local obstacle = futility.explain_service_restart(list, node, i, name)
     if obstacle then
-        return false, obstacle
+        return nil, obstacle
     end
-    return true, ("%s failed: %s"):format(name, node[name].detail)
+    return ("%s failed: %s"):format(name, node[name].detail)
 end
 
 -- Returns the index of the first service that needs a restart and is not in the set `skipped`, and the reason.
 local function find_restart(list, node, skipped)
     local obstacle
     for i = #list + 1, #list.judged do
-        local is_needed, why = needs_restart(list, i, node)
-        if is_needed and not skipped[i] then
+        local why, why_not = list:explain_restart(node, i, explain_failed_probe)
+        if why and not skipped[i] then
             return i, why
         end
-        obstacle = obstacle or why
+        obstacle = obstacle or why or why_not
     end
     return nil, obstacle
 end

@@ -90,7 +90,7 @@ static bool select_groups(struct change *change, const char *name)
         change->old != NULL ? change->old : "");
 }
 
-bool change_is_serving(const struct change *change, int group)
+bool change_runs_on_old(const struct change *change, int group)
 {
     const json_t *node = get_node(change, group, change->old);
 
@@ -118,7 +118,7 @@ static bool is_staying(const struct change *change, int group)
 
 static bool must_move(const struct change *change, int group)
 {
-    return change_is_serving(change, group) && !is_staying(change, group);
+    return change_runs_on_old(change, group) && !is_staying(change, group);
 }
 
 /* Sends a command for the group, with the keys of `more`, which it takes. */

@@ -41,7 +41,7 @@ const struct config_node *change_find_model(
     const struct change *change, const struct config_group *group);
 
 /* Returns true if the old server runs that group's service. */
-bool change_is_serving(const struct change *change, int group);
+bool change_runs_on_old(const struct change *change, int group);
 
 /* Returns the index of that group's active node, or GROUP_NOBODY. */
 int change_find_owner(const struct change *change, int group);

@@ -118,7 +118,7 @@ bool change_inspect_server(struct change *change, const char *host)
          * batond misses its fencing token. */
         json_object_set_new(
             change->staying, change->group[i]->name,
-            json_boolean(change->is_reinstalled && change_is_serving(change, i)));
+            json_boolean(change->is_reinstalled && change_runs_on_old(change, i)));
         if (!check_is_new(change, change->group[i]) || !check_account(change, change->group[i]) ||
             !inspect_units(change, change->group[i])) {
             return false;

@@ -376,7 +376,7 @@ static bool activate_config(struct wizard *wizard, const struct args *args)
 
 /* Returns whether the node is Active and has armed self-fencing (if configured), which happens
  * later. */
-static bool is_node_serving(const json_t *node)
+static bool is_active_and_armed(const json_t *node)
 {
     const json_t *watcher = json_find_item(json_object_get(node, "probes"), "role", "watcher");
 
@@ -396,7 +396,7 @@ static bool is_failover_ready(const json_t *status)
         if (strcmp(json_text_at(node, "healthy"), "yes") != 0) {
             return false;
         }
-        served = served || is_node_serving(node);
+        served = served || is_active_and_armed(node);
     }
     return served && !json_is_object(json_object_get(group, "move"));
 }
