@@ -13,8 +13,19 @@ json_t *problem_list(const json_t *group);
 /* Inserts `problem` into `problems`, after those that are at least as severe. Steals it. */
 void problem_insert(json_t *problems, json_t *problem);
 
-/* Returns a new array with the names of the standbys that are ready: they are healthy, their
- * periodic checks have run, and none of those stands in the way of a takeover. */
+/* Whether a node could take over, from worst to best. */
+enum problem_fitness {
+    PROBLEM_UNFIT,     /* it is no standby, or is unhealthy or unrepaired */
+    PROBLEM_UNJUDGED,  /* its health or status is unknown */
+    PROBLEM_DOUBTFUL,  /* it is healthy, but a readiness check fails, or none passes */
+    PROBLEM_UNCHECKED, /* it is healthy, and not all readiness checks have run */
+    PROBLEM_READY,
+};
+
+/* The one answer to whether a standby is ready. `node` is an item of the group's "nodes". */
+enum problem_fitness problem_rate_standby(const json_t *group, const json_t *node);
+
+/* Returns a new array with the names of the standbys that are PROBLEM_READY. */
 json_t *problem_list_ready(const json_t *group);
 
 #endif

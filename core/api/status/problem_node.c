@@ -125,14 +125,7 @@ void problem_describe_node(const json_t *group, const json_t *node, struct probl
 
 /* ---- Standbys that are ready ---- */
 
-enum fitness {
-    UNFIT,
-    DOUBTFUL,
-    UNCHECKED,
-    READY,
-};
-
-static enum fitness rate_checks(const json_t *group, const char *server)
+static enum problem_fitness rate_checks(const json_t *group, const char *server)
 {
     const json_t *check;
     int count = 0, passed = 0, pending = 0;
@@ -144,25 +137,25 @@ static enum fitness rate_checks(const json_t *group, const char *server)
             continue;
         }
         if (member_equals(check, "outcome", "fail")) {
-            return DOUBTFUL;
+            return PROBLEM_DOUBTFUL;
         }
         count++;
         passed += member_equals(check, "outcome", "ok");
         pending += !has_text(check, "since");
     }
     if (pending > 0) {
-        return UNCHECKED;
+        return PROBLEM_UNCHECKED;
     }
-    return count > 0 && passed == 0 ? DOUBTFUL : READY;
+    return count > 0 && passed == 0 ? PROBLEM_DOUBTFUL : PROBLEM_READY;
 }
 
-static enum fitness rate_standby(const json_t *group, const json_t *node)
+enum problem_fitness problem_rate_standby(const json_t *group, const json_t *node)
 {
     if (!member_equals(node, "state", "Standby") || member_equals(node, "healthy", "no")) {
-        return UNFIT;
+        return PROBLEM_UNFIT;
     }
     if (!member_equals(node, "healthy", "yes") || member_equals(node, "status", "unknown")) {
-        return DOUBTFUL;
+        return PROBLEM_UNJUDGED;
     }
     return rate_checks(group, get_string(node, "name"));
 }
@@ -174,14 +167,15 @@ json_t *problem_list_ready(const json_t *group)
 
     EACH_NODE(group, i, node)
     {
-        if (rate_standby(group, node) == READY) {
+        if (problem_rate_standby(group, node) == PROBLEM_READY) {
             json_array_append(names, json_object_get(node, "name"));
         }
     }
     return names;
 }
 
-static int join_standbys(const json_t *group, enum fitness fitness, char names[256])
+/* Joins the names of the standbys from the fitness `least` on. */
+static int join_standbys(const json_t *group, enum problem_fitness least, char names[256])
 {
     json_t *standbys = json_array(), *node;
     int count;
@@ -189,7 +183,7 @@ static int join_standbys(const json_t *group, enum fitness fitness, char names[2
 
     EACH_NODE(group, i, node)
     {
-        if (rate_standby(group, node) == fitness) {
+        if (problem_rate_standby(group, node) >= least) {
             json_array_append(standbys, node);
         }
     }
@@ -201,9 +195,9 @@ static int join_standbys(const json_t *group, enum fitness fitness, char names[2
 void problem_describe_standbys(const json_t *group, struct problem *problem)
 {
     char ready[256], unchecked[256], doubtful[256];
-    int n_ready = join_standbys(group, READY, ready);
-    int n_unchecked = join_standbys(group, UNCHECKED, unchecked);
-    int n_doubtful = join_standbys(group, DOUBTFUL, doubtful);
+    int n_ready = join_standbys(group, PROBLEM_READY, ready);
+    int n_unchecked = join_standbys(group, PROBLEM_UNCHECKED, unchecked);
+    int n_doubtful = join_standbys(group, PROBLEM_UNJUDGED, doubtful);
 
     if (n_ready > 0) {
         APPEND(problem->cause, "%s %s ready.", ready, n_ready == 1 ? "is" : "are");
@@ -231,7 +225,7 @@ static bool has_standby(const json_t *group)
 
     EACH_NODE(group, i, node)
     {
-        if (rate_standby(group, node) != UNFIT && !problem_is_impaired(node)) {
+        if (problem_rate_standby(group, node) != PROBLEM_UNFIT && !problem_is_impaired(node)) {
             return true;
         }
     }

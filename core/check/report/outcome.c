@@ -1,4 +1,5 @@
 /* Says how a run has ended: who serves and after what outage, or why nobody does. */
+#include "api/client.h"
 #include "base/text.h"
 #include "report.h"
 
@@ -6,6 +7,7 @@
 
 struct outcome {
     const struct controller *controller; /* the daemon that knows most; NULL: none runs */
+    struct world *world;                 /* that daemon's */
     const char *serves;                  /* NULL: the client is not served */
     int n_outages;
     int64_t outage_ms;
@@ -180,18 +182,13 @@ static void describe_down(struct outcome *outcome)
         outcome->needs_person ? " It needs a person." : "");
 }
 
-static bool has_ready_standby(const struct group *g)
+static bool has_ready_standby(const struct outcome *outcome)
 {
-    for (int i = 0; i < g->n_nodes; i++) {
-        const struct group_node *n = &g->node[i];
+    json_t *status = control_json_status(outcome->controller, outcome->world);
+    bool has_one = json_array_size(json_object_get(status, "ready")) > 0;
 
-        if (n->fsm.state == FSM_STANDBY && n->health.ok == GROUP_YES &&
-            !group_is_unrepaired(g, i) && n->status.running == GROUP_NO &&
-            n->maintenance.why[0] == '\0') {
-            return true;
-        }
-    }
-    return false;
+    json_decref(status);
+    return has_one;
 }
 
 /* Adds what limits the next failover, or a failback that is still to come. */
@@ -216,7 +213,7 @@ static void describe_prospect(struct outcome *outcome)
         text_append(&outcome->text, " Baton gets no status from it.");
     } else if (g->owner >= 0 && g->node[g->owner].health.ok == GROUP_NO) {
         text_append(&outcome->text, " It is unhealthy.");
-    } else if (!has_ready_standby(g)) {
+    } else if (!has_ready_standby(outcome)) {
         text_append(&outcome->text, " No standby is ready.");
     } else if (run_find_waiting_guard(outcome->controller, FSM_FAILING_BACK, &guard)) {
         text_append(
@@ -254,10 +251,14 @@ static void describe_served(struct outcome *outcome)
 
 json_t *outcome_describe(struct run *run)
 {
-    const struct sim *sim = run_get_sim(run);
+    struct sim *sim = run_get_sim(run);
     int64_t split_ms = run_get_statistics(run).split_brain_ms;
     char text[BATON_ERROR_TEXT_MAX], time[48];
-    struct outcome outcome = {.controller = find_controller(run), .text = {text, sizeof text, 0}};
+    struct outcome outcome = {
+        .controller = find_controller(run),
+        .world = sim_daemon_world(sim, sim->controller_place),
+        .text = {text, sizeof text, 0},
+    };
 
     for (int i = 0; i < sim->n_nodes && sim->count.client; i++) {
         if ((sim_is_node_serving(sim, i) || sim->node[i].old.serves) &&

@@ -1,6 +1,7 @@
 /* baton new: asks its questions, prints the plan, checks the servers and starts batond. */
 #include "new.h"
 
+#include "api/status/problem.h"
 #include "baton/cli/context.h"
 #include "baton/verify/preflight.h"
 
@@ -384,8 +385,8 @@ static bool is_active_and_armed(const json_t *node)
            (watcher == NULL || json_number_value(json_object_get(watcher, "value")) > 0);
 }
 
-/* Returns whether one server is active and every other server could take over. */
-static bool is_failover_ready(const json_t *status)
+/* Returns whether one server is active, and only the readiness checks remain to be awaited. */
+static bool is_group_healthy(const json_t *status)
 {
     const json_t *group = json_array_get(json_object_get(status, "groups"), 0), *node;
     bool served = false;
@@ -393,10 +394,11 @@ static bool is_failover_ready(const json_t *status)
 
     json_array_foreach(json_object_get(group, "nodes"), i, node)
     {
-        if (strcmp(json_text_at(node, "healthy"), "yes") != 0) {
+        if (is_active_and_armed(node) && strcmp(json_text_at(node, "healthy"), "yes") == 0) {
+            served = true;
+        } else if (problem_rate_standby(group, node) <= PROBLEM_UNJUDGED) {
             return false;
         }
-        served = served || is_active_and_armed(node);
     }
     return served && !json_is_object(json_object_get(group, "move"));
 }
@@ -417,7 +419,7 @@ static bool wait_until_ready(struct wizard *wizard, const struct args *args)
         json_decref(status);
         status = client_request_pages(
             client, client_new_status_request(wizard->group), SERVING_MS, &gone);
-        ready = is_failover_ready(status);
+        ready = is_group_healthy(status);
         gone = gone || !json_bool_at(status, "ok");
     }
     if (ready) {
