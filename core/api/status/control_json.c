@@ -464,7 +464,7 @@ static json_t *decision_to_json(const struct controller *controller)
 {
     const struct group *group = controller_group(controller);
     const struct decision_row *row = group_current_decision(group);
-    bool impaired = row->operation == DECISION_WAIT && (row->needs & DECISION_SERVES) != 0 &&
+    bool impaired = row->operation == DECISION_WAIT && (row->needs & DECISION_RUNS) != 0 &&
                     group->owner != GROUP_NOBODY &&
                     group->node[group->owner].fsm.state == FSM_DEGRADED;
     json_t *object = json_object();

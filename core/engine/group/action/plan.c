@@ -178,12 +178,12 @@ void plan_add_repair_steps(struct group *g)
     }
 }
 
-static void add_full_stop_steps(struct group *g, bool serves)
+static void add_full_stop_steps(struct group *g, bool runs)
 {
     struct group_operation *op = &g->operation;
     int target = g->intent.target;
 
-    if (progress_is_planned(g) && serves && op->node == g->owner && op->node != target) {
+    if (progress_is_planned(g) && runs && op->node == g->owner && op->node != target) {
         plan_add_step(op, GROUP_STEP_ASK, target, 0);
         if (!g->intent.by_operator) { /* Nobody is there to confirm that a dead target is off. */
             plan_add_step(op, GROUP_STEP_STATUS, target, 0);
@@ -244,7 +244,7 @@ void plan_build(struct group *g, const struct situation_facts *facts)
     }
     switch (row->operation) {
     case DECISION_STOP:
-        add_full_stop_steps(g, (facts->set & DECISION_SERVES) != 0);
+        add_full_stop_steps(g, (facts->set & DECISION_RUNS) != 0);
         break;
     case DECISION_START:
         assert((facts->set & (DECISION_OTHER | DECISION_HIDDEN | DECISION_UNSEEN)) == 0);

@@ -296,7 +296,7 @@ static bool is_last_resort(const struct group *g, int node)
     bool has_better_probes =
         serving_judge_health(g, g->owner) == GROUP_NO && serving_judge_health(g, node) != GROUP_NO;
 
-    return can_start && (!now.server[g->owner].serves || has_better_probes);
+    return can_start && (!now.server[g->owner].runs || has_better_probes);
 }
 
 enum baton_err group_check_takeover(

@@ -161,7 +161,7 @@ static void gather_instance(
     s->fenceable = !is_seen && is_fenceable(g, intent, node);
     s->clear = group_node_is_clear(n);
     s->stopped = n->status.running == GROUP_NO;
-    s->serves = serving_runs_all(g, node) || serving_is_presumed_during(g, intent, node);
+    s->runs = serving_runs_all(g, node) || serving_is_presumed_during(g, intent, node);
     s->in_grace = intent->kind == GROUP_MOVE_NONE && is_in_grace_period(g, node);
     s->newcomer = n->status.running == GROUP_YES && !n->failures.instance_reported;
     s->stop_backs_off = timeout_in_stop_backoff(g, node);
@@ -214,14 +214,14 @@ static int count_failures(const struct group *g, int node)
     return count == 0 && group_is_unrepaired(g, node) ? 1 : count;
 }
 
-/* Describes whether the service may be started on a node. Needs `s->serves`. */
+/* Describes whether the service may be started on a node. Needs `s->runs`. */
 static void gather_fitness(
     const struct group *g, const struct group_intent *intent, int node, struct situation_server *s)
 {
     bool is_target = intent->kind != GROUP_MOVE_NONE && intent->target == node;
     bool is_allowed = group_is_move_allowed(g, node) && !standing_is_common(g, node);
     bool is_sent_elsewhere = intent->by_operator && intent->target != node;
-    bool is_rescue = s->serves && node != g->owner;
+    bool is_rescue = s->runs && node != g->owner;
 
     if (!is_rescue) { /* What forbids a start is no reason to end a rescued instance. */
         s->backs_off = !is_commanded(intent, node) && timeout_in_start_backoff(g, node);
@@ -231,7 +231,7 @@ static void gather_fitness(
     s->maintenance = g->node[node].maintenance.why[0] != '\0' && node != g->owner;
     s->starting = is_resource_awaited(g, node) && !s->lacks && !is_sent_elsewhere;
     s->fails = count_failures(g, node);
-    s->forbidden = !s->serves && !is_allowed && !is_target;
+    s->forbidden = !s->runs && !is_allowed && !is_target;
     s->rank = 1 + transition_find(g, node);
 }
 

@@ -5,7 +5,7 @@
 #define BUSY        DECISION_BUSY
 #define UNSURE      DECISION_UNSURE
 #define HELD        DECISION_HELD
-#define SERVES      DECISION_SERVES
+#define RUNS        DECISION_RUNS
 #define PARTIAL     DECISION_PARTIAL
 #define CLEAR       DECISION_CLEAR
 #define UNSEEN      DECISION_UNSEEN
@@ -43,16 +43,16 @@ static const struct decision_row rows[] = {
     { 41, ORDERED | READY,              ALONE | CLEAR | UNSEEN | HIDDEN | AWAY,                         DECISION_START,   DECISION_OWNER,        "an operator restarts the service on the active node" },
     { 19, DRILL | AWAY,                 ALONE | CLEAR | UNSEEN | HIDDEN | FENCEABLE | REPAIRABLE | ASK, DECISION_FENCE,   DECISION_OWNER,        "an operator is testing fencing, so Baton fences the active node instead of stopping it" },
     { 17, STARTING,                     ALONE,                                                          DECISION_WAIT,    DECISION_OWNER,        "a resource is starting; Baton waits until its timeout" },
-    { 20, SERVES | OTHER,               KNOWN | FENCEABLE | FAILED_STOP,                                DECISION_STOP,    DECISION_OTHER_ONE,    "the service also runs on another server; Baton stops it there, even in a pause" },
+    { 20, RUNS | OTHER,                 KNOWN | FENCEABLE | FAILED_STOP,                                DECISION_STOP,    DECISION_OTHER_ONE,    "the service also runs on another server; Baton stops it there, even in a pause" },
     { 21, OTHER | FENCEABLE,            KNOWN | CLEAR,                                                  DECISION_FENCE,   DECISION_IN_THE_WAY,   "the service may be running on two servers, and Baton can't reach or stop one of them" },
     { 22, UNSEEN | OTHER,               KNOWN | HELD | FENCEABLE | FAILED_STOP,                         DECISION_STOP,    DECISION_OTHER_ONE,    "the active node might still serve, so Baton stops the service on the other server" },
     { 24, PARTIAL | OTHER,              KNOWN | HELD | AWAY | FENCEABLE | FAILED_STOP,                  DECISION_STOP,    DECISION_OTHER_ONE,    "the active node is about to serve, so Baton stops the service on the other server" },
     { 25, PARTIAL | OTHER | AWAY,       KNOWN | HELD | FENCEABLE | FAILED_STOP,                         DECISION_STOP,    DECISION_OWNER,        "another server is a better choice, so Baton stops the active node" },
     { 26, CLEAR | OTHER,                KNOWN | OTHERS | HIDDEN,                                        DECISION_ADOPT,   DECISION_OTHER_ONE,    "only this server runs the service, so Baton adopts it" },
-    { 42, SERVES | REPAIRABLE,          ALONE,                                                          DECISION_REPAIR,  DECISION_OWNER,        "the service is unhealthy; Baton first tries to repair it on the active node" },
-    { 46, SERVES | AWAY,                ALONE | REPAIRABLE | HIDDEN | FENCEABLE | ASK | FAILED_STOP,    DECISION_STOP,    DECISION_OWNER,        "the service is to move, so Baton stops the active node" },
-    { 48, SERVES | AWAY | FENCEABLE,    ALONE | REPAIRABLE | HIDDEN | ASK,                              DECISION_FENCE,   DECISION_IN_THE_WAY,   "the service is unhealthy and can't be stopped; a fence lets another server take over" },
-    { 52, READY | FENCEABLE,            ALONE | SERVES | ASK,                                           DECISION_FENCE,   DECISION_IN_THE_WAY,   "a server is unreachable or can't be stopped; a fence lets another one take over" },
+    { 42, RUNS | REPAIRABLE,            ALONE,                                                          DECISION_REPAIR,  DECISION_OWNER,        "the service is unhealthy; Baton first tries to repair it on the active node" },
+    { 46, RUNS | AWAY,                  ALONE | REPAIRABLE | HIDDEN | FENCEABLE | ASK | FAILED_STOP,    DECISION_STOP,    DECISION_OWNER,        "the service is to move, so Baton stops the active node" },
+    { 48, RUNS | AWAY | FENCEABLE,      ALONE | REPAIRABLE | HIDDEN | ASK,                              DECISION_FENCE,   DECISION_IN_THE_WAY,   "the service is unhealthy and can't be stopped; a fence lets another server take over" },
+    { 52, READY | FENCEABLE,            ALONE | RUNS | ASK,                                             DECISION_FENCE,   DECISION_IN_THE_WAY,   "a server is unreachable or can't be stopped; a fence lets another one take over" },
     { 68, PARTIAL | READY | REPAIRABLE, ALONE | HIDDEN | FENCEABLE,                                     DECISION_REPAIR,  DECISION_OWNER,        "the service is down; Baton first tries to repair it on the active node" },
     { 70, PARTIAL | READY,              ALONE | HIDDEN | AWAY | FENCEABLE | REPAIRABLE,                 DECISION_START,   DECISION_OWNER,        "the active node does not serve, so Baton starts its missing resources" },
     { 72, PARTIAL | READY | AWAY,       ALONE | HIDDEN | FENCEABLE | REPAIRABLE | ASK | FAILED_STOP,    DECISION_STOP,    DECISION_OWNER,        "another server is to take over; Baton first stops the active node" },
@@ -62,15 +62,15 @@ static const struct decision_row rows[] = {
     { 27, CLEAR | OTHER | OTHERS,       KNOWN,                                                          DECISION_NOTIFY,  DECISION_OTHER_ONE,    "several servers run the service; you decide which one stays" },
     { 28, CLEAR | OTHER | HIDDEN,       KNOWN | OTHERS,                                                 DECISION_NOTIFY,  DECISION_HIDDEN_ONE,   "one server runs the service and an unreachable one might too; confirm that the latter is stopped" },
     { 30, HELD,                         KNOWN | OTHER,                                                  DECISION_WAIT,    DECISION_NOBODY,       "paused or stopped: Baton starts and moves nothing" },
-    { 32, HELD | OTHER,                 KNOWN | SERVES | CLEAR,                                         DECISION_WAIT,    DECISION_NOBODY,       "paused: somebody is moving the service by hand" },
-    { 40, SERVES,                       ALONE | REPAIRABLE | AWAY,                                      DECISION_WAIT,    DECISION_NOBODY,       "the service runs, and there is no reason to move it" },
-    { 44, SERVES | AWAY | HIDDEN,       ALONE | REPAIRABLE,                                             DECISION_NOTIFY,  DECISION_HIDDEN_ONE,   "the service is not moved, because an unreachable server may be running it too" },
-    { 45, SERVES | ASK,                 ALONE | REPAIRABLE | HIDDEN,                                    DECISION_NOTIFY,  DECISION_NEXT,         "a failover is due, and needs your approval" },
-    { 50, 0,                            ALONE | SERVES | READY,                                         DECISION_WAIT,    DECISION_NOBODY,       "no server is seen serving, and each one failed to start recently, can't be reached or is in maintenance" },
-    { 53, FENCEABLE | ASK,              ALONE | SERVES,                                                 DECISION_NOTIFY,  DECISION_NEXT,         "a fence and a failover are due, and need your approval" },
-    { 54, READY | HIDDEN,               ALONE | SERVES | FENCEABLE,                                     DECISION_NOTIFY,  DECISION_HIDDEN_ONE,   "an unreachable server might run the service; it must answer again, or you confirm it stopped" },
+    { 32, HELD | OTHER,                 KNOWN | RUNS | CLEAR,                                           DECISION_WAIT,    DECISION_NOBODY,       "paused: somebody is moving the service by hand" },
+    { 40, RUNS,                         ALONE | REPAIRABLE | AWAY,                                      DECISION_WAIT,    DECISION_NOBODY,       "the service runs, and there is no reason to move it" },
+    { 44, RUNS | AWAY | HIDDEN,         ALONE | REPAIRABLE,                                             DECISION_NOTIFY,  DECISION_HIDDEN_ONE,   "the service is not moved, because an unreachable server may be running it too" },
+    { 45, RUNS | ASK,                   ALONE | REPAIRABLE | HIDDEN,                                    DECISION_NOTIFY,  DECISION_NEXT,         "a failover is due, and needs your approval" },
+    { 50, 0,                            ALONE | RUNS | READY,                                           DECISION_WAIT,    DECISION_NOBODY,       "no server is seen serving, and each one failed to start recently, can't be reached or is in maintenance" },
+    { 53, FENCEABLE | ASK,              ALONE | RUNS,                                                   DECISION_NOTIFY,  DECISION_NEXT,         "a fence and a failover are due, and need your approval" },
+    { 54, READY | HIDDEN,               ALONE | RUNS | FENCEABLE,                                       DECISION_NOTIFY,  DECISION_HIDDEN_ONE,   "an unreachable server might run the service; it must answer again, or you confirm it stopped" },
     { 62, UNSEEN | READY,               ALONE | HIDDEN | FENCEABLE,                                     DECISION_NOTIFY,  DECISION_OWNER,        "the active node might still serve; it must answer again, or you confirm it stopped" },
-    { 74, ASK,                          ALONE | SERVES | UNSEEN | HIDDEN | FENCEABLE | REPAIRABLE,      DECISION_NOTIFY,  DECISION_NEXT,         "the service is down, and a failover needs your approval" },
+    { 74, ASK,                          ALONE | RUNS | UNSEEN | HIDDEN | FENCEABLE | REPAIRABLE,        DECISION_NOTIFY,  DECISION_NEXT,         "the service is down, and a failover needs your approval" },
     { 16, FAILED_STOP,                  KNOWN,                                                          DECISION_NOTIFY,  DECISION_TO_STOP,      "a stop has failed; Baton tries it again every 30 s" },
     /* clang-format on */
 };
@@ -85,8 +85,9 @@ static const struct {
                "suspension of this machine, or a silence of all servers; or a second controller "
                "was detected"},
     {"held", "an operator has paused or stopped the group, or the journal can't be written"},
-    {"serves", "the active node serves: all resources are up, and clients get responses"},
-    {"partial", "the active node is reachable, but neither serves nor is confirmed stopped"},
+    {"runs",
+     "all resources run on the active node, even if a probe fails; or Baton still presumes so"},
+    {"partial", "the active node is reachable, lacks a resource, and is not confirmed stopped"},
     {"clear", "the active node is confirmed stopped, or there is none"},
     {"unseen", "the active node is unreachable, and is not confirmed stopped"},
     {"other", "a server other than the active node is reachable, and is not confirmed stopped"},
@@ -155,9 +156,9 @@ bool decision_is_possible(unsigned set)
     if ((set & FENCEABLE) != 0 && forbids_fence) {
         return false;
     }
-    return has_single_bit(set & (SERVES | PARTIAL | CLEAR | UNSEEN)) &&
-           implies(set, OTHERS, OTHER) && implies(set, AWAY, READY) && implies(set, ASK, AWAY) &&
-           implies(set, REPAIRABLE, SERVES | PARTIAL);
+    return has_single_bit(set & (RUNS | PARTIAL | CLEAR | UNSEEN)) && implies(set, OTHERS, OTHER) &&
+           implies(set, AWAY, READY) && implies(set, ASK, AWAY) &&
+           implies(set, REPAIRABLE, RUNS | PARTIAL);
 }
 
 const struct decision_row *decision_find_row(unsigned set)

@@ -20,12 +20,12 @@
 #include <stddef.h>
 
 /* The inputs of the decision table; decision_fact_meaning describes each. The owner is the server
- * last made active. Exactly one of SERVES, PARTIAL, CLEAR and UNSEEN describes the owner. */
+ * last made active. Exactly one of RUNS, PARTIAL, CLEAR and UNSEEN describes the owner. */
 enum decision_fact {
     DECISION_BUSY = 1 << 0,
     DECISION_UNSURE = 1 << 1,
     DECISION_HELD = 1 << 2,
-    DECISION_SERVES = 1 << 3,
+    DECISION_RUNS = 1 << 3,
     DECISION_PARTIAL = 1 << 4,
     DECISION_CLEAR = 1 << 5,
     DECISION_UNSEEN = 1 << 6,

@@ -7,10 +7,10 @@ static bool can_run_service(const struct situation *now, int i)
     return s->seen && !s->backs_off && !s->maintenance && !s->lacks && !s->forbidden;
 }
 
-static bool is_owner_serving(const struct situation *now)
+static bool is_owner_running(const struct situation *now)
 {
     return now->owner != GROUP_NOBODY && now->server[now->owner].seen &&
-           now->server[now->owner].serves;
+           now->server[now->owner].runs;
 }
 
 static bool has_failed_stop(const struct situation *now)
@@ -24,8 +24,8 @@ static bool is_better_target(const struct situation *now, int a, int b)
 {
     const struct situation_server *x = &now->server[a], *y = &now->server[b];
 
-    if (x->serves != y->serves) {
-        return x->serves;
+    if (x->runs != y->runs) {
+        return x->runs;
     }
     if ((a == now->target) != (b == now->target)) {
         return a == now->target;
@@ -66,7 +66,7 @@ static int choose_server(const struct situation *now)
     bool unhealthy = now->owner != GROUP_NOBODY && now->server[now->owner].unhealthy;
     int best;
 
-    if (is_owner_serving(now)) {
+    if (is_owner_running(now)) {
         bool stays =
             has_failed_stop(now) && now->stuck == now->owner && !(now->may_fence && unhealthy);
 
@@ -82,17 +82,17 @@ static int choose_server(const struct situation *now)
         now->needs_approval && now->home != GROUP_NOBODY && can_run_service(now, now->home);
 
     /* While a failover waits for approval, the server that last ran the service is tried again. */
-    return prefers_home && !now->server[best].serves ? now->home : best;
+    return prefers_home && !now->server[best].runs ? now->home : best;
 }
 
 /* Returns true if another server serves already, or could serve once `blocker` is fenced. */
 static bool has_alternative(const struct situation *now, int blocker)
 {
     for (int i = 0; i < now->n_servers; i++) {
-        bool runs = now->server[i].seen && !now->server[i].clear;
-        bool serves = i == now->owner ? is_owner_serving(now) : runs;
+        bool may_run = now->server[i].seen && !now->server[i].clear;
+        bool runs = i == now->owner ? is_owner_running(now) : may_run;
 
-        if (i != blocker && (can_run_service(now, i) || serves)) {
+        if (i != blocker && (can_run_service(now, i) || runs)) {
             return true;
         }
     }
@@ -112,7 +112,7 @@ static bool is_fence_allowed(const struct situation *now, const struct situation
     if (!is_in_the_way || node == facts->server[DECISION_NEXT] || !has_alternative(now, node)) {
         return false;
     }
-    if ((facts->set & DECISION_SERVES) == 0) {
+    if ((facts->set & DECISION_RUNS) == 0) {
         return true;
     }
     /* While the owner serves, fence only if it is unhealthy or a second server runs the service. */
@@ -128,7 +128,7 @@ static enum decision_fact classify_owner(const struct situation *now, int owner)
     if (!now->server[owner].seen) {
         return DECISION_UNSEEN;
     }
-    return now->server[owner].serves ? DECISION_SERVES : DECISION_PARTIAL;
+    return now->server[owner].runs ? DECISION_RUNS : DECISION_PARTIAL;
 }
 
 static void set_fact(struct situation_facts *facts, enum decision_fact fact, bool is_true)
@@ -213,7 +213,7 @@ static void compute_facts(const struct situation *now, struct situation_facts *f
             server[DECISION_NEXT] != now->home);
     set_fact(
         facts, DECISION_REPAIRABLE,
-        now->repair && (facts->set & (DECISION_SERVES | DECISION_PARTIAL)) != 0);
+        now->repair && (facts->set & (DECISION_RUNS | DECISION_PARTIAL)) != 0);
     set_fact(facts, DECISION_FENCEABLE, is_fence_allowed(now, facts));
 
     bool must_wait =
@@ -262,7 +262,7 @@ const struct decision_row *situation_find_decision(
     if (is_in_grace_period(now)) {
         struct situation lenient = *now;
 
-        lenient.server[now->owner].seen = lenient.server[now->owner].serves = true;
+        lenient.server[now->owner].seen = lenient.server[now->owner].runs = true;
         lenient.server[now->owner].clear = false;
         compute_facts(&lenient, facts);
     } else {

@@ -13,7 +13,7 @@
 
 struct situation_server {
     bool seen;      /* the server answered the last status check, or answers a probe */
-    bool serves;    /* all resources are running, and clients get responses */
+    bool runs;      /* all resources run, or are presumed to; a probe may still fail */
     bool in_grace;  /* the server has begun to fail, but not often enough in a row to count */
     bool unhealthy; /* the policy considers the server unhealthy */
     bool clear;

@@ -103,7 +103,7 @@ TEST(no_row_causes_a_split_brain)
             format_facts(facts));
         /* A repair starts the resources that it finds stopped. */
         ck_assert_msg(
-            row->operation != DECISION_REPAIR || (facts & DECISION_SERVES) != 0 ||
+            row->operation != DECISION_REPAIR || (facts & DECISION_RUNS) != 0 ||
                 (facts & RIVALS) == 0,
             "row %d repairs a service that another node may run:%s", row->id, format_facts(facts));
         ck_assert_msg(
@@ -116,7 +116,7 @@ TEST(no_row_causes_a_split_brain)
 
 TEST(no_row_waits_while_a_node_could_serve)
 {
-    const unsigned stands = DECISION_ASK | DECISION_SERVES | DECISION_HELD | DECISION_OTHER |
+    const unsigned stands = DECISION_ASK | DECISION_RUNS | DECISION_HELD | DECISION_OTHER |
                             DECISION_BUSY | DECISION_UNSURE;
     unsigned facts;
 
@@ -161,7 +161,7 @@ TEST(serving_owner_is_touched_only_for_a_move_a_repair_or_an_order)
             continue;
         }
         row = decision_find_row(facts); /* asserts that a row matches */
-        if ((facts & DECISION_SERVES) != 0 && row->server == DECISION_OWNER &&
+        if ((facts & DECISION_RUNS) != 0 && row->server == DECISION_OWNER &&
             decision_begins_operation(row) && (facts & DECISION_ORDERED) == 0 &&
             ((facts & (DECISION_AWAY | DECISION_REPAIRABLE)) == 0 ||
              (facts & DECISION_HELD) != 0)) {

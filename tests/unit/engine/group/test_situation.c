@@ -9,8 +9,8 @@
 /* The states of one server: reachable and serving, partly running or clear; unreachable, and clear
  * or not. */
 static const struct situation_server kinds[] = {
-    {.seen = true, .serves = true},
-    {.seen = true, .serves = true, .unhealthy = true},
+    {.seen = true, .runs = true},
+    {.seen = true, .runs = true, .unhealthy = true},
     {.seen = true},
     {.seen = true, .in_grace = true},
     {.seen = true, .clear = true, .in_grace = true},
@@ -43,7 +43,7 @@ static const char *format_situation(const struct situation *now, const struct de
 
         used += (size_t)snprintf(
             text + used, sizeof text - used, "; server %d:%s%s%s%s%s%s%s", i,
-            s->seen ? " seen" : "", s->serves ? " serves" : "", s->unhealthy ? " unhealthy" : "",
+            s->seen ? " seen" : "", s->runs ? " serves" : "", s->unhealthy ? " unhealthy" : "",
             s->clear ? " clear" : "", s->fenceable ? " fenceable" : "",
             s->backs_off ? " backs off" : "", s->fails > 0 ? " failed" : "");
     }
@@ -75,7 +75,7 @@ static void assert_no_split_brain(
     const struct situation *now, const struct decision_row *row, int node)
 {
     bool starts = row->operation == DECISION_START || row->operation == DECISION_ADOPT ||
-                  (row->operation == DECISION_REPAIR && !now->server[node].serves);
+                  (row->operation == DECISION_REPAIR && !now->server[node].runs);
 
     assert_in_situation(!starts || are_all_others_clear(now, node), now, row);
     assert_in_situation(
@@ -92,7 +92,7 @@ static void assert_no_needless_wait(const struct situation *now, const struct de
         return;
     }
     for (i = 0; i < now->n_servers; i++) {
-        if (now->server[i].seen && (now->server[i].serves || now->server[i].in_grace)) {
+        if (now->server[i].seen && (now->server[i].runs || now->server[i].in_grace)) {
             return;
         }
     }
