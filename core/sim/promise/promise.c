@@ -214,6 +214,7 @@ static void update_node(struct promise *p, int node)
 
     n->can = ability_assess(p->sim, node);
 
+    bool has_defect = n->can.has_defect || n->can.lacks_gateway;
     bool is_rejected =
         node == p->status.owner && (p->status.own_health == GROUP_NO || n->can.fails_probe);
 
@@ -227,7 +228,7 @@ static void update_node(struct promise *p, int node)
     period_set(p, &n->hidden, p->sim->node[node].hides_ports);
     period_set(p, &n->rejects, p->sim->node[node].blocks_login);
     period_set(p, &n->unready, n->can.fails_check);
-    period_set(p, &n->faulty, n->can.has_defect || n->failed_probes != 0 || is_rejected);
+    period_set(p, &n->faulty, has_defect || n->failed_probes != 0 || is_rejected);
     period_set(p, &n->healthy, n->can.can_start && n->can.has_services && n->failed_probes == 0);
     period_set(p, &n->lost, n->can.is_silent || (!n->can.has_share && n->failed_probes != 0));
     period_set(

@@ -7,9 +7,10 @@
 
 struct ability {
     /* The server, as seen from the controller that has the group. A bad link makes it neither. */
-    bool is_reachable; /* commands get there and back without a delay */
-    bool is_silent;    /* it is off or frozen, or no packet gets there and back */
-    bool has_share;    /* it can write to the share, or the group has none */
+    bool is_reachable;  /* commands get there and back without a delay */
+    bool is_silent;     /* it is off or frozen, or no packet gets there and back */
+    bool has_share;     /* it can write to the share, or the group has none */
+    bool lacks_gateway; /* it has its network, but no way to the gateway */
 
     /* The service as it is. */
     bool has_instance; /* a resource that moves with the group is not stopped */
