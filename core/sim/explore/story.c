@@ -190,26 +190,33 @@ static void add_resource(struct story *s, int64_t at_ms, const struct scenario_a
     }
 }
 
-/* Finds what often happens while `action` lasts. A server is silent during its maintenance, and a
+/* Adds what often happens while `action` lasts. A server is silent during its maintenance, and a
  * service is stopped in a pause. A fault of the start or stop shows only when the service fails. */
-static bool find_companion(
-    struct story *s, const struct scenario_action *action, struct scenario_action *companion)
+static void add_companion(
+    struct story *s, int64_t at_ms, int64_t lasts_ms, const struct scenario_action *action)
 {
     bool is_command = action->kind == SCENARIO_COMMAND;
     bool is_latent = action->kind == SCENARIO_FAULT &&
                      sim_fault_definition(action->fault.kind)->lifted_by == SIM_ALLOW_START_STOP;
+    struct scenario_action companion;
+    int count;
 
+    at_ms += draw_ms(s, 500, lasts_ms / 2);
     if (is_command && action->command == GROUP_CMD_MAINTENANCE) {
-        *companion = make_fault(SIM_HANG, SIM_NODE + action->node);
+        companion = make_fault(SIM_HANG, SIM_NODE + action->node);
+        add_period(s, at_ms, draw_ms(s, lasts_ms / 2, 2 * lasts_ms), &companion);
     } else if (is_command && action->command == GROUP_CMD_PAUSE) {
-        *companion = make_fault(SIM_TERMINATE_SERVICE, SIM_NODE + draw(s, s->n_nodes));
+        companion = make_fault(SIM_TERMINATE_SERVICE, SIM_NODE);
+        companion = draw_like(s, &companion, &count);
+        if (count > 0) {
+            add_step(s, at_ms, &companion);
+        }
     } else if (is_latent) {
-        *companion = make_fault(SIM_CRASH_SERVICE, action->fault.place);
-        text_copy(companion->fault.what, sizeof companion->fault.what, action->fault.what);
-    } else {
-        return false;
+        companion = *action;
+        companion.fault.kind = SIM_CRASH_SERVICE;
+        companion.fault.ms = 0;
+        add_step(s, at_ms, &companion);
     }
-    return true;
 }
 
 static void add_episode(struct story *s, struct scenario_action action)
@@ -234,20 +241,27 @@ static void add_episode(struct story *s, struct scenario_action action)
     }
     for (int i = 0; i < times; i++) {
         int64_t lasts_ms = draw_ms(s, shortest_ms, longest_ms);
-        struct scenario_action companion;
 
         if (on_all) {
             add_on_all(s, at_ms, lasts_ms, action);
         } else {
             add_period(s, at_ms, lasts_ms, &action);
         }
-        if (draw(s, 2) == 0 && find_companion(s, &action, &companion)) {
-            int64_t after_ms = draw_ms(s, 500, lasts_ms / 2);
-
-            add_period(s, at_ms + after_ms, draw_ms(s, lasts_ms / 2, 2 * lasts_ms), &companion);
+        if (draw(s, 2) == 0) {
+            add_companion(s, at_ms, lasts_ms, &action);
         }
         at_ms += lasts_ms + draw_ms(s, BRIEF_MS, 900000);
     }
+}
+
+/* A standby is often away for a long time, and so when something else happens. */
+static void add_absence(struct story *s)
+{
+    struct scenario_action crash = make_fault(SIM_CRASH, SIM_NODE + s->n_nodes - 1);
+    int64_t at_ms = s->sequence->step[draw(s, s->sequence->n)].at_ms - draw_ms(s, 500, LASTING_MS);
+
+    s->episode++;
+    add_period(s, sim_max_ms(at_ms, FIRST_MS), draw_ms(s, LASTING_MS, HOUR_MS), &crash);
 }
 
 void story_generate(
@@ -269,5 +283,8 @@ void story_generate(
         for (int episodes = 1 + draw(&s, is_long ? 8 : 4); episodes > 0; episodes--) {
             add_episode(&s, draw_like(&s, kind, &count));
         }
+    }
+    if (seed % 4 == 2 && sequence->n > 0) {
+        add_absence(&s);
     }
 }
