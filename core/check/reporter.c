@@ -13,6 +13,7 @@ struct reporter {
     json_t *incidents; /* batond saves them, and a pool hands them over */
     struct span_tracker uptime;
     json_t *history; /* the incidents of `baton history` */
+    size_t n_read;   /* of those */
     struct replay *replay;
     struct promise_report report;
     int reads;
@@ -71,24 +72,23 @@ static void replay_record(
     replay_add_record(r->replay, &row);
 }
 
-/* Returns the bit set of the nodes that the cause of the history's newest failure names. */
-static unsigned find_named_nodes(const struct reporter *r, const struct group *g)
+/* Notes the nodes in the causes of the history's new and open failures. */
+static void read_causes(struct reporter *r, const struct group *g)
 {
-    const char *cause = "";
     const json_t *incident;
-    unsigned nodes = 0;
     size_t i;
 
     json_array_foreach(r->history, i, incident)
     {
-        if (strcmp(json_text_at(incident, "kind"), "failure") == 0) {
-            cause = json_text_at(incident, "cause");
+        const char *cause = json_text_at(incident, "cause");
+        bool is_failure = strcmp(json_text_at(incident, "kind"), "failure") == 0;
+        bool is_news = i >= r->n_read || json_is_null(json_object_get(incident, "ended_ms"));
+
+        for (int node = 0; node < g->n_nodes && is_failure && is_news; node++) {
+            r->report.named |= (unsigned)(strstr(cause, g->node[node].name) != NULL) << node;
         }
     }
-    for (int node = 0; node < g->n_nodes; node++) {
-        nodes |= (unsigned)(strstr(cause, g->node[node].name) != NULL) << node;
-    }
-    return nodes;
+    r->n_read = json_array_size(r->history);
 }
 
 static void add_record(
@@ -142,13 +142,11 @@ static struct promise_report read_report(
 
         read_headline(r, status);
         read_messages(r, world);
-        r->report.named = find_named_nodes(r, controller_group(controller));
+        read_causes(r, controller_group(controller));
         json_decref(status);
     }
     report = r->report;
-    r->report.messages = 0;
-    r->report.resolved = false;
-    r->report.outage_ms = 0;
+    r->report = (struct promise_report){.says_up = report.says_up, .says_down = report.says_down};
     return report;
 }
 

@@ -77,6 +77,7 @@ struct promise {
         int64_t headline_ms; /* of the last one whose headline did not say "runs" */
         int64_t calm_ms;     /* of the last one at which the service had worked for a while */
         int64_t down_ms, history_ms; /* outage since then: at least, and by the history */
+        unsigned named;              /* the nodes that the history has named since then */
     } shown;
     struct promise_result result;
 };

@@ -71,9 +71,9 @@ struct promise_status {
 struct promise_report {
     bool says_up;   /* the headline says that the service runs */
     bool says_down; /* it says that the service is or may be down */
-    unsigned named; /* bit set of the nodes in the cause of the history's newest failure */
 
     /* Since the last report: */
+    unsigned named;    /* bit set of the nodes in the causes of the history's failures */
     int messages;      /* other than about planned work */
     bool resolved;     /* a message has called a failure resolved */
     int64_t outage_ms; /* time that the history has gained as an outage, or as unknown */

@@ -84,6 +84,7 @@ static void check_history(struct promise *p, const struct promise_report *report
             (long long)longest_ms / 1000);
     }
     p->shown.history_ms = p->shown.down_ms = 0;
+    p->shown.named = 0;
     p->shown.calm_ms = p->sim->now_ms;
 }
 
@@ -92,10 +93,11 @@ static void check_history_cause(struct promise *p, const struct promise_report *
 {
     bool has_shown = p->proven.since_ms - p->served.since_ms < p->notice_ms;
 
+    p->shown.named |= report->named;
     if (p->failed_node == GROUP_NOBODY || !has_shown || !is_outage(p, p->notice_ms)) {
         return;
     }
-    if ((report->named >> p->failed_node & 1) == 0) {
+    if ((p->shown.named >> p->failed_node & 1) == 0) {
         promise_break(
             p, PROMISE_TRUTH, "the history does not name %s, which has failed",
             name_of(p, p->failed_node));
