@@ -165,8 +165,9 @@ static void check_futile_move(struct promise *p, const struct promise_move *move
     const struct promise_node *from = &p->node[move->from];
     bool has_own_fault = p->sim->node[move->from].disk_full ||
                          !ability_is_link_clean(p->sim, SIM_NODE + move->from, SIM_GATEWAY);
+    bool accepts = from->can.accepts && has_probe(p, GROUP_ROLE_NONE, true);
 
-    if (find_common_failure(p) >= 0 && from->can.accepts && !has_own_fault) {
+    if (find_common_failure(p) >= 0 && accepts && !has_own_fault) {
         promise_break(
             p, PROMISE_NO_HARM,
             "Baton moves the service from %s, which accepts connections, although it has failed "
