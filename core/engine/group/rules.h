@@ -214,7 +214,7 @@ struct group_failure {
     int64_t passed_epoch;     /* in which another node has passed the check since; 0: none has */
 };
 
-/* What an operator wants of a group. intent/wanted.c has the transitions. */
+/* What an operator wants of a group. decision/wanted.c has the transitions. */
 enum group_wanted {
     GROUP_WANT_RUNNING = 0,
     GROUP_WANT_STOPPED, /* Baton keeps the service stopped on all nodes */

@@ -1,8 +1,8 @@
 /* Layer 4 of 5, the knowledge: what is true?
  *
  * It turns reports, probes and the results of steps into what Baton knows. It changes struct
- * group_node, the alarms, the override and an operation's recheck. It may write records and request
- * checks, but never starts, stops, fences or grants.
+ * group_node, the alarms, the override, an operation's recheck, and the times of the last outage
+ * and move. It may write records and request checks, but never starts, stops, fences or grants.
  *
  *   belief.c          the states of resources, and which nodes are clear
  *   node.c            a node's probes, health and state

@@ -1,6 +1,4 @@
-/* Answers how long a start or stop may take, and when a failed one may be repeated. Changes
- * nothing.
- */
+/* Answers how long a start or stop may take, and when a failed one is repeated. Changes nothing. */
 #include "internal.h"
 
 #define OWN_TIMEOUT_MARGIN_MS 2000 /* lets systemd or Windows report their timeout first */
