@@ -341,16 +341,30 @@ static bool is_unsure(const struct group *g, const struct group_intent *intent)
     return g->phase == GROUP_SETTLING || is_halted || awaits_servers;
 }
 
-/* Returns true if a running instance elsewhere counts for more than the journal's owner. */
+static bool does_other_node_run_all(const struct group *g)
+{
+    for (int i = 0; i < g->n_nodes; i++) {
+        if (i != g->owner && serving_runs_all(g, i)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns true if a running instance elsewhere counts for more than the journal's owner. An owner
+ * that Baton has not met may be off for a reason, and is spared while that instance is complete. */
 static bool is_owner_outranked(const struct group *g, const struct situation *now)
 {
     if (g->owner == GROUP_NOBODY) {
         return false;
     }
 
-    bool is_fenced_next = now->may_fence && now->server[g->owner].fenceable;
+    bool is_unmet = !g->node[g->owner].status.met;
 
-    return !g->node[g->owner].status.met || (serving_is_rescued(g) && !is_fenced_next);
+    if (now->may_fence && now->server[g->owner].fenceable) {
+        return is_unmet && does_other_node_run_all(g);
+    }
+    return is_unmet || serving_is_rescued(g);
 }
 
 void facts_gather(const struct group *g, const struct group_intent *intent, struct situation *now)
