@@ -118,13 +118,17 @@ function futility.find_outage(list, names)
     for _, name in ipairs(names or list.required) do
         local ends = find_recovery_end(list, name)
         list:get_start_record():set_recovery_end(name, ends)
+        local left = RECOVERY -- A verdict that reads the clock is not cached, and an outage may last for hours.
         if ends == math.huge then
             why, seconds = name .. " fails on all nodes: a move would not help", nil
-        elseif ends and not why then
-            why, seconds = name .. " had failed on all nodes: the service gets time to recover", ends - now()
+        elseif ends then
+            left = ends - now()
+        end
+        if ends and not why then
+            why, seconds = name .. " had failed on all nodes: the service gets time to recover", left
         end
         if ends and not list.services[name] then
-            recovery = math.max(recovery, math.min(ends - now(), RECOVERY))
+            recovery = math.max(recovery, left)
         end
     end
     local has_data = list.has_share or list:has_data_writer()
