@@ -16,7 +16,7 @@
 settings.declare {
     standby          = settings.choice { "hot", "cold" },
     smtp_port        = settings.integer(25, 1, 65535),
-    imap_port        = settings.integer(143, 1, 65535),
+    imap_port        = settings.integer(143, 1, 65535), -- 993 is probed with TLS
     postfix_config   = settings.optional "string", -- a directory: use `postfix -c` instead of systemd
     dovecot_config   = settings.optional "string", -- a file: use `dovecot -c` instead of systemd
     recipient        = settings.optional "string", -- an address that every server must accept; no mail is sent
@@ -39,9 +39,11 @@ local smtp = postfix.instance { config = set.postfix_config, port = set.smtp_por
                           recipient = set.recipient or "postmaster" },
     master = postfix.master_probe { smtp = "smtp", overdue = set.every + set.timeout, config = set.postfix_config },
 } }
-local imap = dovecot.instance { config = set.dovecot_config, port = set.imap_port, probes = {
-    imap   = probe.imap { port = set.imap_port, tripwire = tripwire, quiet_every = quiet_every },
-} }
+local imap_probe = probe.imap { port = set.imap_port, tripwire = tripwire, quiet_every = quiet_every }
+if set.imap_port == 993 then -- A readiness check looks at the certificate: no restart or move would renew it.
+    imap_probe = probe.imap { port = 993, tls = "tls", verify = false, quiet_every = quiet_every }
+end
+local imap = dovecot.instance { config = set.dovecot_config, port = set.imap_port, probes = { imap = imap_probe } }
 
 -- The other probes, the remediation and the transitions are those of default.lua.
 return policy {

@@ -8,7 +8,7 @@ local remote       = require "remote"
 local mail_checks = {}
 
 local COMMON    = script_file "mail/common.sh" .. "\n"
-local NAMES     = script_file "mail/names.sh"
+local NAMES     = script_file "inventory/names.sh" .. "\n" .. script_file "mail/names.sh"
 local POSTFIX   = script_file "mail/postfix.sh"
 local DOVECOT   = script_file "mail/dovecot.sh"
 local USERS     = script_file "mail/users.sh"

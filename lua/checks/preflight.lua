@@ -11,6 +11,7 @@ local dependents     = require "dependents"
 local limits         = require "limits"
 local remote         = require "remote"
 local resource       = require "resource"
+local service_checks = require "service_checks"
 local setting_values = require "setting_values"
 local tables         = require "tables"
 local unit_scripts   = require "unit_scripts"
@@ -537,6 +538,15 @@ local function find_active_node(list)
     return group.nodes[1]
 end
 
+-- Returns true if the node runs the service with its addresses. Waits, unless the daemon knows the active node.
+local function is_serving(list, node)
+    if group.active_node then
+        return node.owns_group and node.running and not list:lacks_address(node)
+    end
+    local running = query_running(list, node)
+    return running and running.service and running.address
+end
+
 -- Returns true if preflight should run the probe. It skips probes that have their own check, and those with side
 -- effects: a fence's probe renews a lease, and probe.announce sends ARP.
 local function should_run_probe(list, name, p, running)
@@ -707,6 +717,8 @@ function preflight.make_checks(spec, tools)
     end
     list[#list + 1] = dependents.make_check(spec.resources)
     list = tables.join(list, comparison.make_checks(spec.resources, assembled.find_active_node))
+    list = tables.join(list, service_checks.make(tools.list, assembled.find_active_node,
+        function(node) return is_serving(tools.list, node) end))
     local same_files = setting_values.values.same_files or {}
     if same_files[1] then
         table.insert(list, comparison.make_files_check(same_files))

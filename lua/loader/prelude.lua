@@ -267,8 +267,8 @@ local futility, housekeeping, node_report -- the modules of a status check
 
 -- The modules that only build the policy. Each group has its own copy of their code.
 local BUILDERS = { "assembly", "comparison", "conditions", "default_health", "entry_merge", "fence_levels",
-    "guard_syntax", "limits", "move_checks", "policy_merge", "preflight", "probe_list", "probes", "repairs",
-    "requirements", "resource_merge", "transition_checks" }
+    "guard_syntax", "limits", "move_checks", "policy_merge", "port_probes", "preflight", "probe_list", "probes",
+    "repairs", "requirements", "resource_merge", "transition_checks" }
 
 -- Lets the collector free those functions of the builders that the finished policy does not refer to.
 local function release_builders()

@@ -228,8 +228,8 @@ end
 --   frequent   the probe runs ten times a second by default
 --   role       what the probe means to the runtime and the engine; see enum group_probe_role
 local kinds = {
-    tcp     = { keys = make_probe_keys("response_timeout", "port", "send", "expect", "host", "tripwire"),
-                request = build_tcp_request, patient = true },
+    tcp     = { keys = make_probe_keys("response_timeout", "port", "send", "expect", "host", "tripwire",
+        "quiet_every"), request = build_tcp_request, patient = true },
     ping    = { keys = make_probe_keys "host", request = build_ping_request, frequent = true, role = "heartbeat" },
     ssh     = { keys = make_probe_keys "response_timeout", request = build_ssh_request, patient = true,
                 role = "login" },

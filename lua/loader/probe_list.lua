@@ -1,5 +1,6 @@
 --- Collects the probes of a policy from its resources, and from its keys for the nodes (`probes` and `requires`).
 
+local port_probes  = require "port_probes"
 local probe_makers = require "probes"
 local remote       = require "remote"
 local requirements = require "requirements"
@@ -8,57 +9,8 @@ local tables       = require "tables"
 
 local probe_list = {}
 
-local on_windows = remote.on_windows()
-
 -- The roles of the probes that a network may block. They count only after they have passed once.
 local MAY_NEVER_PASS = tables.to_set { "clients", "heartbeat", "neighbour" }
-
-local PROTOCOLS = { [25] = "smtp", [587] = "smtp", [110] = "pop3", [143] = "imap" }
-local GREETINGS = { [21] = "220", [22] = "SSH-" }
-
--- Payloads that a TCP probe sends to well-known ports, without a login. Any response passes, even an error.
-local HTTP = "OPTIONS * HTTP/1.0\r\n\r\n"
--- A TLS 1.2 ClientHello (RFC 5246, 7.4.1.2); an alert counts as a response. Windows would answer it in the kernel.
-local TLS = "\22\3\1\0\75\1\0\0\71\3\3" .. ("B"):rep(32) .. "\0" -- headers, random, no session
-    .. "\0\8\192\43\192\47\192\44\192\48\1\0" -- ECDHE with AES-GCM, no compression
-    .. "\0\22\0\10\0\6\0\4\0\23\0\24\0\13\0\8\0\6\4\3\8\4\4\1" -- curves and signature algorithms
-local REQUESTS = {
-    [80] = HTTP, [8080] = HTTP,
-    [5432] = "\0\0\0\8\4\210\22\48", -- PostgreSQL's GSSENCRequest; unlike an SSLRequest, it is not logged
-    [6379] = "PING\r\n",
-}
-if not on_windows then
-    REQUESTS[443] = TLS
-    REQUESTS[8443] = TLS
-end
-
--- The kernel accepts connections even for a hung process, so the probe requires a response if the protocol is known.
-local function make_port_probe(r)
-    if r.expect == "" then
-        return probe.tcp { port = r.port }
-    elseif r.expect then
-        return probe.tcp { port = r.port, expect = r.expect }
-    elseif PROTOCOLS[r.port] then
-        return probe[PROTOCOLS[r.port]] { port = r.port }
-    end
-    return probe.tcp { port = r.port, expect = GREETINGS[r.port], send = REQUESTS[r.port],
-        tripwire = REQUESTS[r.port] and r.tripwire }
-end
-
--- The certificate is not verified: no restart or move would renew it.
-local function make_page_probe(r)
-    if r.port and r.page:find "^https?://" then
-        return probe.http { url = r.page, verify = false }
-    elseif r.port and r.page:find "^/" then
-        local is_https = r.port == 443 or r.port == 8443
-        return probe.http { port = r.port, path = r.page, scheme = is_https and "https" or "http", verify = false }
-    end
-    error(('%s: a page is a path or a URL, and needs a port: port="80" page="/health"'):format(r.name), 0)
-end
-
--- MySQL blocks hosts that connect without logging in (max_connect_errors), so this probe runs on the node itself.
-local MYSQL_PORT = 3306
-local MYSQL = script_file "probe/mysql.sh"
 
 -- Tells the simulator about a service, with a dummy action.
 local function declare_effect(service, verb)
@@ -66,17 +18,11 @@ local function declare_effect(service, verb)
 end
 
 local function make_command_probe(r, set)
-    local fields = { query = r.sim_name .. ".works", timeout = set.check_timeout }
-    local has_own_test = r.expect or r.probes
-    if r.check then
-        fields.command = remote.command_line(r.check)
-    elseif r.port == MYSQL_PORT and not has_own_test and not on_windows then
-        fields.command = remote.shell(MYSQL, set.check_timeout * 0.8)
-        fields.every = set.check_timeout
-    else
-        return nil
+    if not r.check then
+        return port_probes.make_query(r, set)
     end
-    return probe.exec(fields)
+    return probe.exec { command = remote.command_line(r.check), query = r.sim_name .. ".works",
+        timeout = set.check_timeout }
 end
 
 local is_custom = {} -- by probe; see find_custom
@@ -159,13 +105,18 @@ local function make_free_name(list, name, r)
 end
 
 -- Returns a resource's probes by name: those that it lists, and those of its `port`, `page` and `check`.
-local function collect_probes(list, r, set)
+local function collect_probes(list, r, overrides, set)
     local probes = tables.merge({}, r.probes or {})
     if r.port and not has_port_probe(r) then
-        probes[make_free_name(list, "service", r)] = make_port_probe(r)
+        local name = make_free_name(list, "service", r)
+        probes[name] = port_probes.make_port(r)
+        if overrides[name] ~= false then
+            probes[name:sub(1, 56) .. "_reply"] = port_probes.make_reply(r)
+            probes[name:sub(1, 56) .. "_logins"] = port_probes.make_logins(r, set)
+        end
     end
     if r.page then
-        probes[make_free_name(list, "web_page", r)] = make_page_probe(r)
+        probes[make_free_name(list, "web_page", r)] = port_probes.make_page(r, set)
     end
     local command_probe = make_command_probe(r, set)
     if command_probe then
@@ -188,7 +139,7 @@ end
 local function add_resource_probes(list, overrides, set)
     for i, r in ipairs(list) do
         list.probes_of[i] = {}
-        for name, p in pairs(collect_probes(list, r, set)) do
+        for name, p in pairs(collect_probes(list, r, overrides, set)) do
             local override = overrides[name]
             local is_replaced = type(override) == "table" and not is_node_probe(override)
             if is_replaced or override == false then
@@ -221,12 +172,12 @@ local function add_required_resource(list, name, r, set)
     if r.probes then
         probes = r.probes
     elseif r.port then
-        probes = { [name] = make_port_probe(r) }
+        probes = { [name] = port_probes.make_port(r), [name .. "_reply"] = port_probes.make_reply(r) }
     else
         probes = { [name] = make_running_probe(list, r, set) }
     end
     if r.page then
-        probes[name .. "_page"] = make_page_probe(r)
+        probes[name .. "_page"] = port_probes.make_page(r, set)
     end
     if r.check then
         probes[name .. "_check"] = make_command_probe(r, set)
@@ -318,7 +269,7 @@ end
 function probe_list.fill(list, spec)
     local set = list.settings
     local probes = tables.merge({}, spec.probes)
-    local configured = requirements.from_xml(set, make_port_probe)
+    local configured = requirements.from_xml(set, port_probes.make_port)
     for name in pairs(configured) do
         if spec.requires[name] ~= nil then
             error(("requires.%s would replace a <require> of the configuration: keep one of the two"):format(name), 0)

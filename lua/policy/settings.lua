@@ -107,6 +107,7 @@ setting_values.common = {
     clock_every      = settings.duration(60, 0.05),
     max_skew         = settings.duration(2, 0), -- a larger clock offset raises a warning
     same_files       = settings.paths(), -- files that must be equal on all nodes
+    accepted         = "", -- comma-separated findings of the readiness checks that are as intended
 
     restarts         = settings.integer(1, 0), -- restarts on the active node before a failover
     restarts_within  = settings.duration(600, 1),

@@ -54,6 +54,15 @@ local function connect(from, host, port, request)
     return from:exec(fields)
 end
 
+--- Returns true if the node `from` can connect to a TCP port. Waits.
+---@param from Node
+---@param host string
+---@param port integer
+---@return boolean
+function witness.can_connect(from, host, port)
+    return connect(from, host, port, {}).ok
+end
+
 -- Returns true if another node was last seen with a floating address, so that an answer there may be that node's.
 local function is_address_elsewhere(list, node)
     for _, other in ipairs(group.nodes) do

@@ -205,6 +205,7 @@ probe = {}
 ---@field expect? string  the required prefix of the server's first line
 ---@field host? string    the host to probe (default: the node's address)
 ---@field tripwire? boolean  as for `probe.smtp`
+---@field quiet_every? Duration  as for `probe.smtp`
 
 --- Returns a probe that opens a TCP connection, and reads the first line if `expect` is given.
 ---@param spec TcpProbe

@@ -11,7 +11,8 @@ test("the controller's own node also needs a program that announces the address"
     }
     host.node "server01"
     local node = host.node("server02", { transport = "local" })
-    local checks = host.require("preflight").make_checks({ probes = {}, resources = {} }, {})
+    local checks = host.require("preflight").make_checks({ probes = {}, resources = {} },
+        { list = { judged = {} } })
     local announced = host.require("tables").find(checks, function(item) return item.name == "announced" end)
     local passed, detail = announced.run(node)
     equal(passed, false)

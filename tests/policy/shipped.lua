@@ -215,12 +215,14 @@ end)
 
 -- ---- Readiness -----------------------------------------------------------------------------
 
+local NO_SERVICES = { list = { judged = {} } }
+
 local function check_addresses(group, ...)
     local host = minihost.new { group = group }
     for i, address in ipairs { ... } do
         host.node("server0" .. i, { address = address })
     end
-    for _, one in ipairs(host.require "preflight".make_checks({ probes = {}, resources = {} }, {})) do
+    for _, one in ipairs(host.require "preflight".make_checks({ probes = {}, resources = {} }, NO_SERVICES)) do
         if one.name == "addresses" then
             return one.run()
         end
@@ -241,7 +243,7 @@ test("an IPv4 floating address must not become the source of outgoing connection
             lines[i] = ("2: eth0    inet %s scope global %s eth0\n"):format(address:match "(%S+) ?(.*)")
         end
         host.node("server01", { address = "10.9.0.1" })
-        for _, one in ipairs(host.require "preflight".make_checks({ probes = {}, resources = {} }, {})) do
+        for _, one in ipairs(host.require "preflight".make_checks({ probes = {}, resources = {} }, NO_SERVICES)) do
             if one.name == "source-address" then
                 local so, _, advice = one.run { address = "10.9.0.1",
                     exec = function() return { ok = true, out = table.concat(lines) } end }
@@ -282,7 +284,7 @@ end)
 
 -- Runs the autostart check. A unit that starts at boot would run in addition to that on the active node.
 local function check_autostart(host, policy)
-    for _, one in ipairs(host.require "preflight".make_checks(policy, {})) do
+    for _, one in ipairs(host.require "preflight".make_checks(policy, NO_SERVICES)) do
         if one.name == "autostart" then
             return { one.run(host.group.nodes[2]) }
         end

@@ -29,6 +29,7 @@ BuildRequires:  systemd-devel
 BuildRequires:  uthash-devel
 Requires:       iproute
 Requires:       openssh-clients
+Requires:       openssl
 Requires(post): systemd
 Requires(preun): systemd
 Requires(postun): systemd

@@ -239,11 +239,13 @@ function render_details({ group, move, machine, rows }) {
 function render_headline(group, problems, commands) {
     const { level, line, text } = get_headline(group);
     const rest = problems.reduce((left, { cause }) => left.replace(cause, ""), text).trim();
+    const limit = level === "ok" && group.problems.find(({ code }) => code === "no-fence");
     const addresses = (group.addresses ?? []).map(one => one.split("/")[0]).join(", ");
     return el("section.verdict." + level, { "data-key": "verdict" }, create_icon(level),
         el("div.sentence", null,
             el("h1", null, group.name, el("span.address", null, " ", addresses)),
-            el("p.line", { "aria-live": "polite" }, el("b", null, line, "."), " ", rest)),
+            el("p.line", { "aria-live": "polite" }, el("b", null, line, "."), " ", rest),
+            limit && el("p.soft", null, limit.cause)),
         commands);
 }
 

@@ -18,6 +18,7 @@ static const char *const role_texts[GROUP_ROLES] = {
     [GROUP_ROLE_WATCHER] = "self-fencing is armed",
     [GROUP_ROLE_LEASE] = "the lease for self-fencing is renewed",
     [GROUP_ROLE_POWER] = "a fenced server is switched on again",
+    [GROUP_ROLE_ADMISSION] = "the service admits logins",
 };
 
 json_t *probe_text_to_json(const struct policy *policy, int index)

@@ -4,6 +4,7 @@
 #define BATON_API_STATUS_PROBLEM_H
 
 #include <jansson.h>
+#include <stdbool.h>
 
 /* Returns a new reference to all problems of `group`, a result of control_json_status, worst first:
  * [{"code","subject","item","severity","cause","advice",…}]. The first three identify a problem.
@@ -12,6 +13,9 @@ json_t *problem_list(const json_t *group);
 
 /* Inserts `problem` into `problems`, after those that are at least as severe. Steals it. */
 void problem_insert(json_t *problems, json_t *problem);
+
+/* Returns true for a periodic check whose failure would not keep a standby from taking over. */
+bool problem_is_advisory(const json_t *check);
 
 /* Whether a node could take over, from worst to best. */
 enum problem_fitness {

@@ -61,9 +61,6 @@ bool problem_has_status_error(const json_t *node);
 /* Returns true for a node that should be a standby, and can't take over. */
 bool problem_is_impaired(const json_t *node);
 
-/* Returns true for a periodic check whose failure would not keep a standby from taking over. */
-bool problem_is_advisory(const json_t *check);
-
 #define EACH_CHECK(group, i, check)                                                                \
     json_array_foreach(json_object_get(json_object_get(group, "readiness"), "checks"), i, check)
 #define EACH_NODE(group, i, node) json_array_foreach(json_object_get(group, "nodes"), i, node)

@@ -125,6 +125,14 @@ void problem_describe_node(const json_t *group, const json_t *node, struct probl
 
 /* ---- Standbys that are ready ---- */
 
+/* The checks of the fence and of etcd are about Baton's means, not about the service. */
+static bool concerns_all_standbys(const json_t *check)
+{
+    const char *name = get_string(check, "name");
+
+    return !has_text(check, "node") && strcmp(name, "fence") != 0 && strstr(name, "etcd-") != name;
+}
+
 static enum problem_fitness rate_checks(const json_t *group, const char *server)
 {
     const json_t *check;
@@ -133,14 +141,17 @@ static enum problem_fitness rate_checks(const json_t *group, const char *server)
 
     EACH_CHECK(group, i, check)
     {
-        if (!member_equals(check, "node", server) || problem_is_advisory(check)) {
+        bool is_own = member_equals(check, "node", server);
+        bool applies = is_own || concerns_all_standbys(check);
+
+        if (!applies || problem_is_advisory(check)) {
             continue;
         }
         if (member_equals(check, "outcome", "fail")) {
             return PROBLEM_DOUBTFUL;
         }
-        count++;
-        passed += member_equals(check, "outcome", "ok");
+        count += is_own;
+        passed += is_own && member_equals(check, "outcome", "ok");
         pending += !has_text(check, "since");
     }
     if (pending > 0) {

@@ -135,12 +135,13 @@ static void track_answer(struct controller *c, int node)
     }
 }
 
-/* An outage begins at the last good answer before the first failed probe was sent. */
-static void track_beginning(struct controller *c, const struct controller_service *service)
+/* An outage begins at the last good answer before the first failed probe was sent. Returns true if
+ * a probe fails. */
+static bool track_failure(struct controller *c, int node)
 {
     struct availability *a = &c->availability;
     const struct group *g = c->group;
-    const struct group_node *n = &g->node[a->server];
+    const struct group_node *n = &g->node[node];
 
     for (int i = 0; i < g->rules.n_probes; i++) {
         const struct policy_probe *probe = &policy_definition(c->policy)->probe[i];
@@ -154,12 +155,23 @@ static void track_beginning(struct controller *c, const struct controller_servic
                 a->is_measured = a->is_measured && probe->confirmable;
             }
             a->is_failing = true;
-            return;
+            return true;
         }
+    }
+    return false;
+}
+
+static void track_beginning(struct controller *c, const struct controller_service *service)
+{
+    struct availability *a = &c->availability;
+    const struct group *g = c->group;
+
+    if (track_failure(c, a->server)) {
+        return;
     }
     if (service->level == SERVICE_UP) {
         a->is_failing = a->is_proven = false;
-        a->is_measured = a->server != GROUP_NOBODY && service_answers(g, n);
+        a->is_measured = a->server != GROUP_NOBODY && service_answers(g, &g->node[a->server]);
     }
     if (!a->is_failing) {
         track_answer(c, a->server);
@@ -209,7 +221,7 @@ static void track_outage(struct controller *c, const struct controller_service *
         a->is_measured = false;
     } else if (a->level == SERVICE_UP) {
         track_beginning(c, service);
-    } else if (answers_in_doubt && !a->down && !a->is_failing) {
+    } else if (answers_in_doubt && !a->down && !a->is_failing && !track_failure(c, service->node)) {
         track_answer(c, service->node);
     }
     a->is_proven = a->is_proven || service->level == SERVICE_DOWN;

@@ -41,7 +41,7 @@ static const struct {
     [READINESS_ETCD_COMPACTION] = {"etcd-compaction", "etcd compacts its history"},
     [READINESS_FENCE] = {"fence", "the handling of an unreachable server is configured"},
     [READINESS_DRILL] = {"drill", "a planned move was tested recently"},
-    [READINESS_CERTIFICATES] = {"certificates", "no certificate expires within 30 days"},
+    [READINESS_CERTIFICATES] = {"certificates", "Baton's own certificates last another 30 days"},
 };
 
 static void start_queued_checks(struct readiness *readiness);

@@ -298,27 +298,25 @@ static void count_drill(struct controller *c)
     }
 }
 
-/* A stop may have ended a unit that was installed after the last check. */
-static void recheck_dependents(struct controller *c)
+/* Many checks look at the running service, or compare a standby with the owner. */
+static void repeat_checks(struct controller *c)
 {
-    int index = find_named_check(c->ready.checks, "dependents");
-
-    if (index >= 0 && c->ready.reported && c->ready.unconfirmed < 0) {
-        c->ready.unconfirmed = index;
-        arm_timer(c, READY_FIRST_MS);
-    }
+    c->ready.requested_ms = world_now_ms(c->world);
+    readiness_loop_hurry(c);
 }
 
 void readiness_loop_handle_record(struct controller *c, const struct group_record *record)
 {
-    if (record->kind != GROUP_REC_MOVE_END || record->outcome != (int)GROUP_OK) {
-        return;
-    }
-    if (record->move_kind == (int)GROUP_MOVE_FAILBACK ||
-        record->move_kind == (int)GROUP_MOVE_MANUAL) {
+    bool has_moved = record->kind == GROUP_REC_MOVE_END && record->outcome == (int)GROUP_OK;
+    bool is_planned = record->move_kind == (int)GROUP_MOVE_FAILBACK ||
+                      record->move_kind == (int)GROUP_MOVE_MANUAL;
+
+    if (has_moved && is_planned) {
         count_drill(c);
     }
-    recheck_dependents(c);
+    if (c->ready.reported && (has_moved || record->kind == GROUP_REC_GRANT)) {
+        repeat_checks(c);
+    }
 }
 
 void readiness_loop_start(struct controller *c)

@@ -129,19 +129,21 @@ static void assess_probes(
     }
 }
 
-/* Checks the probes that test the network paths and the node's own disk. A
- * failure is only a doubt: clients may use another path, and the service may not need that disk. */
-static void assess_infrastructure(const struct group *g, struct controller_service *service)
+/* Checks the probes that test the network paths, the node's own disk and logins. A failure is only
+ * a doubt: clients may use another path or an open session, and the service may not need that disk.
+ */
+static void assess_access(const struct group *g, struct controller_service *service)
 {
     const struct group_node *n = &g->node[service->node];
 
     for (int i = 0; i < g->rules.n_probes; i++) {
         const char *name = g->rules.probe[i].name;
         enum group_probe_role role = g->rules.probe[i].role;
-        bool is_infrastructure = role == GROUP_ROLE_HEARTBEAT || role == GROUP_ROLE_ANNOUNCE ||
-                                 role == GROUP_ROLE_CLIENTS || role == GROUP_ROLE_DISK;
+        bool is_needed = role == GROUP_ROLE_HEARTBEAT || role == GROUP_ROLE_ANNOUNCE ||
+                         role == GROUP_ROLE_CLIENTS || role == GROUP_ROLE_DISK ||
+                         role == GROUP_ROLE_ADMISSION;
 
-        if (is_infrastructure && n->health.probe[i].status == GROUP_FAIL &&
+        if (is_needed && n->health.probe[i].status == GROUP_FAIL &&
             n->health.probe[i].last == GROUP_FAIL) {
             add_finding(
                 service, SERVICE_IN_DOUBT, "On %s, the probe %s fails: %s", n->name, name,
@@ -287,7 +289,7 @@ static void assess_node(const struct controller *c, int node, struct controller_
     assess_probes(c, false, service);
     service->is_partial =
         has_requirements && service->level != SERVICE_UP && works_in_part(c, node);
-    assess_infrastructure(g, service);
+    assess_access(g, service);
     /* The probes that showed an outage are reset when a silent server answers again. */
     if (c->availability.down && c->availability.server == node && is_unprobed(g, n)) {
         add_finding(service, SERVICE_IN_DOUBT, "On %s, the service has not answered yet", n->name);

@@ -56,6 +56,7 @@ enum group_probe_role {
     GROUP_ROLE_WATCHER,   /* arms self-fencing; the value is the lease in seconds */
     GROUP_ROLE_LEASE,     /* renews the lease of self-fencing */
     GROUP_ROLE_POWER,     /* switches a fenced server on again */
+    GROUP_ROLE_ADMISSION, /* the service admits logins; a failure is only reported */
     GROUP_ROLES
 };
 
@@ -66,11 +67,12 @@ struct group_probe_rules {
     int fall; /* consecutive failures (or unknowns) after which the status changes */
     int64_t response_timeout_ms; /* a failure that took this long counts at once, despite `fall`; 0:
                                     off */
-    bool answers; /* the probe contacts the node; a success proves that the node is up */
-    bool own;     /* the probe tests the service; a failure means that it is down */
-    bool needed;  /* a requirement: the service can't be started while the probe fails */
-    bool custom;  /* not built in: its port, URL, command or function may be mistyped */
-    bool seldom;  /* the probe runs so rarely that no decision waits for it */
+    bool answers;       /* the probe contacts the node; a success proves that the node is up */
+    bool only_connects; /* the probe needs no response, so a hung server passes it too */
+    bool own;           /* the probe tests the service; a failure means that it is down */
+    bool needed;        /* a requirement: the service can't be started while the probe fails */
+    bool custom;        /* not built in: its port, URL, command or function may be mistyped */
+    bool seldom;        /* the probe runs so rarely that no decision waits for it */
     enum group_probe_on on;
 };
 

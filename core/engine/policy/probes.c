@@ -20,6 +20,7 @@ static const char *const role_names[GROUP_ROLES + 1] = {
     [GROUP_ROLE_ADDRESS] = "address",     [GROUP_ROLE_CLIENTS] = "clients",
     [GROUP_ROLE_ALERT] = "alert",         [GROUP_ROLE_WATCHER] = "watcher",
     [GROUP_ROLE_LEASE] = "lease",         [GROUP_ROLE_POWER] = "power",
+    [GROUP_ROLE_ADMISSION] = "admission",
 };
 
 const char *policy_role_name(enum group_probe_role role)
@@ -230,6 +231,8 @@ static void read_probe(lua_State *L, int index, const char *name, int probe)
     lua_pop(L, 1);
     into->confirmable = rules->response_timeout_ms > 0 && into->request.kind != WORLD_SSH;
     rules->answers = uses_node_address(policy, into);
+    rules->only_connects = !into->scripted && into->request.kind == WORLD_TCP &&
+                           into->request.u.tcp.send == NULL && into->request.u.tcp.expect == NULL;
     lua_pushstring(L, name);
     view_add_probe(L, probe);
     lua_pop(L, 1);

@@ -57,7 +57,7 @@ spawn -noecho {*}$argv
 for {set question 0} {$question < 40} {incr question} {
     expect {
         -re {[Pp]assword[^\n]*: $} { send "wonderland\r" }
-        -re {(same fingerprint|take it over|Go ahead)[^\n]*[]?:] $} { send "y\r" }
+        -re {(same fingerprint|ARP fence on|take it over|Go ahead)[^\n]*[]?:] $} { send "y\r" }
         -re {Send messages[^\n]*[]?:] $} { send "ops@example.org\r" }
         -re {\[localhost\]:? $} { send "$env(RELAY)\r" }
         -re {\]:? $} { send "\r" }
@@ -97,7 +97,13 @@ check "Postfix is killed" manual_type server01 $page kill
 check "... and restarted" wait_for 60 shows_restart
 require "... and all is well" wait_for 60 lab_all_well server01
 
-require "server02 takes over" lab_baton failover mail --wait
+check "a mailbox is added on one server" manual_type server01 $page mailbox
+check "... which preflight notices" not lab_baton preflight mail
+check "... until the other has it too" manual_type server02 $page mailbox
+check "... and preflight passes" lab_baton preflight mail
+
+lab_power_off server01
+require "after a power cut, server02 takes over by itself" wait_for 60 lab_is_active server02
 check "it accepts mail" send_mail "$LAB_FLOATING"
 check "it has the old and the new mail" wait_for 30 has_mails "$LAB_FLOATING" INBOX 2
 check "... and the folder" has_mails "$LAB_FLOATING" old/v1.0 1

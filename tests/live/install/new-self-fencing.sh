@@ -30,7 +30,7 @@ answers() { # ANSWER: typed at the self-fencing prompt
     expect -f - -- "$1" "$LAB_DIR/lab" baton new records "${flags[@]}" --notify none --dry-run >"$LAB_DIR/said" 2>&1 <<'END'
 set timeout 200
 spawn -noecho {*}[lrange $argv 1 end]
-expect -exact "Turn self-fencing on (y or n)? \[n\] " { send -- "[lindex $argv 0]\r" } default { exit 99 }
+expect -exact "Turn self-fencing on (y or n)? " { send -- "[lindex $argv 0]\r" } default { exit 99 }
 expect eof {} timeout { exit 98 }
 exit [lindex [wait] 3]
 END
@@ -40,8 +40,10 @@ check "a plan with --yes" plans --yes
 check "... offers it, with its drawback" printed "The drawback: the active server resets itself"
 check "... recommends the hypervisor's fence" printed "server01 is a virtual machine (uml)"
 check "... and does not turn it on" not printed "$fence"
-check "Enter" answers ""
-check "... does not turn it on" not printed "$fence"
+check "Enter, and then n" answers $'\rn'
+check "... is asked twice" test "$(grep -c 'Turn self-fencing on' "$LAB_DIR/said")" = 2
+check "... with a recommendation" printed "Recommended: turn it on"
+check "... and does not turn it on" not printed "$fence"
 check "y" answers y
 check "... does" printed "$fence"
 check "a local directory is refused" not plans --share /opt --fence self

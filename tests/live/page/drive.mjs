@@ -116,6 +116,7 @@ await runTest("a valid token logs in, and the page shows the active node and a h
 await runTest("a healthy group shows its sentence, servers, availability and incidents on one screen", async () => {
     await page.locator(".days").waitFor();
     await checkOrder(page, "verdict", "servers", "availability", "incidents", "details");
+    await shows(page, ".verdict", "a dead server needs a person");
     await saveScreenshot(page, "new");
     return fitsOneScreen(page);
 });

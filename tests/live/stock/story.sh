@@ -1,6 +1,7 @@
 #!/bin/bash
-# story.sh BUILD SERVICE: `baton new` guards one of services/ as it proposes. The service then lives through planned work
-# and faults, while a real client uses it. A story that passes leaves its outages in BUILD/stock/SERVICE, for `table`.
+# story.sh BUILD SERVICE: `baton new` guards one of services/ as it proposes, and names what the pair lacks. Once that
+# is corrected, the service lives through planned work and faults, while a real client uses it.
+# A story that passes leaves its outages in BUILD/stock/SERVICE, for `table`.
 # shellcheck disable=SC2034,SC2317  # variables and functions for the lab
 # shellcheck source=tests/live/everyday/common
 . "$(dirname "$0")/../everyday/common"
@@ -15,6 +16,7 @@ fi
 lab_enter systemd "$@"
 
 OUTAGE_MAX_MS=15000 # besides the service's own start
+HANG_MAX_MS=180000  # the probe's patience, and a stop that may time out
 LAB_GROUP=app LAB_CLIENT=$HERE/client LAB_CLIENT_EVERY_MS=400 LAB_BATON_SECONDS=90
 EVIDENCE=$LAB_DIR/evidence RESULT=$LAB_BUILD/stock/$NAME
 export LAB_INTERFACE
@@ -23,7 +25,7 @@ declare -A OUTAGE_MS
 find_active() { tail -n 1 "$EVIDENCE/answers" | cut -d ' ' -f 2; }
 find_standby() { printf '%s\n' "${LAB_NODES[@]}" | grep -vx "$(find_active)"; }
 find_daemon() { lab_on "$1" pgrep --oldest --exact "$2"; } # SERVER NAME
-is_ready() { lab_headline_has "runs on $(find_active)\. $(find_standby) is ready\." && lab_served; }
+is_ready() { lab_headline_has "runs on $(find_active)\. ($(find_standby) is ready\.${or_else:+|$or_else})" && lab_served; }
 
 has_all_daemons() {
     local daemon
@@ -49,6 +51,18 @@ with_connection() {
     return $status
 }
 
+# Does what the wizard has asked for.
+prepare_pair() {
+    if [ -n "$DATA" ]; then
+        lab_baton stop app || return
+        on server01 "rm $LAB_SHARE/$DATA; mv /var/lib/local-data $LAB_SHARE/$DATA" && lab_baton start app || return
+    fi
+    if [ -n "$ACCEPTED" ]; then
+        on server03 "sed -i 's,</policy>,<set name=\"accepted\" value=\"$ACCEPTED\"/>&,' /etc/baton/baton.xml; baton reload"
+    fi
+    on server02 "mv /opt/forgotten $FORGOTTEN; systemctl try-reload-or-restart ${UNITS[*]}" && lab_baton preflight app
+}
+
 # ---- The chapters. Each gets the server that it happens to --------------------------------------
 
 play_restart() { lab_ask lab_on "$1" systemctl restart "${UNITS[@]}" && settles && lab_served_by "$1"; }
@@ -56,6 +70,7 @@ play_move() { lab_ask with_connection lab_baton failover --wait && settles && no
 play_failback() { lab_ask lab_baton failback --wait && settles && lab_served_by server01; }
 play_reboot() { lab_reboot "$1" && wait_for 30 has_login "$1" && settles; }
 play_kill() { lab_ask with_connection kill_daemon "$@"; }
+play_hang() { lab_event hang && lab_ask suspend_daemon "$@"; }
 play_boot() { lab_boot "$1" && settles && wait_for 40 is_resolved; }
 
 # The service's package stops and starts its units with the commands that debhelper writes, which start no disabled unit.
@@ -95,12 +110,19 @@ kill_daemon() { # SERVER NAME
     wait_for 40 is_replaced "$@" && settles
 }
 
+# If the kills have used up the restarts, the service moves, and the old server counts as unrepaired.
+suspend_daemon() { # SERVER NAME
+    local or_else="A failover may fail. $1 is unrepaired"
+    on "$1" "pgrep --exact $2 | tee /run/suspended; xargs kill -STOP </run/suspended" >"$LAB_DIR/old-pids" || return
+    wait_for $((HANG_MAX_MS / 1000)) is_replaced "$@" && settles
+}
+
 # The children of a killed daemon have its name, and may serve for a while.
 is_replaced() { # SERVER NAME
     [ "$(find_active)" != "$1" ] || lab_on "$1" pgrep --parent 1 --exact "$2" | grep -vxFf "$LAB_DIR/old-pids"
 }
 
-# The wizard proposes no fence, so a person follows the advice of the status.
+# Without a terminal the wizard turns no fence on, so a person follows the advice of the status.
 play_power() {
     local standby
     standby=$(find_standby)
@@ -117,14 +139,15 @@ is_clean() { on "$1" '! find /etc /usr/local /run/systemd/system ! -type d -path
 
 # play TITLE CHAPTER SERVER [ARGUMENT]: plays a chapter, and checks its longest outage.
 play() {
-    local began=$EPOCHREALTIME answered outage_ms
+    local began=$EPOCHREALTIME answered outage_ms limit_ms=$OUTAGE_MAX_MS
+    [ "$2" != hang ] || limit_ms=$HANG_MAX_MS
     answered=$(tail -n 1 "$EVIDENCE/answers" | cut -d ' ' -f 1)
     if ! check "$1" "play_$2" "${@:3}"; then
         lab_baton status
     fi
     echo "$began $EPOCHREALTIME $2 $3" >>"$EVIDENCE/chapters"
     outage_ms=$(lab_outage "$answered")
-    check "... with an outage of $outage_ms ms" test "$outage_ms" -le $((OUTAGE_MAX_MS + START_MS))
+    check "... with an outage of $outage_ms ms" test "$outage_ms" -le $((limit_ms + START_MS))
     if [ "$outage_ms" -gt "${OUTAGE_MS[$2]:-0}" ]; then
         OUTAGE_MS[$2]=$outage_ms
     fi
@@ -159,6 +182,15 @@ site_up
 require "baton new guards it" manual_baton new app --servers "$(lab_address server01),$(lab_address server02)" \
     --user admin --notify ops@baton.test --mail-server "$MAIL_SERVER" --take-over "${ANSWERS[@]}"
 cp "$LAB_DIR/output" "$LAB_DIR/wizard"
+if [ -n "$FORGOTTEN" ]; then
+    check "it does not call the pair ready" not grep 'is ready' "$LAB_DIR/wizard"
+    check "it names the standby's configuration" grep '^warning: server02: .* as on the active node' "$LAB_DIR/wizard"
+    if [ -n "$DATA$ACCEPTED" ]; then
+        check "it names the local data" grep "^warning: .*${ACCEPTED:-/var/lib/local-data}" "$LAB_DIR/wizard"
+    fi
+    require "a prepared pair has no finding" prepare_pair
+    echo "0 $EPOCHREALTIME prepare server02" >>"$EVIDENCE/chapters"
+fi
 : >"$LAB_DIR/server03/runs-batond"
 lab_start_client
 require "the client is served" lab_await_write 15
@@ -178,6 +210,14 @@ for daemon in "${DAEMONS[@]}"; do
         play "a move back after that" failback server02
     fi
 done
+if [ "$HANGS" = yes ]; then
+    play "${DAEMONS[-1]} hangs" hang server01 "${DAEMONS[-1]}"
+else
+    check "the wizard has said that a hang goes unnoticed" grep ' hangs: ' "$LAB_DIR/wizard"
+fi
+if [ "$(find_active)" != server01 ]; then
+    play "a move back after that" failback server02
+fi
 play "a power cut" power server01
 play "the server returns, and the failure is resolved" boot server01
 play "the failback" failback server02

@@ -35,6 +35,29 @@ configure_database
 moves "Linux hangs" 0.5 'hang_disk "server01"' || exit
 moves "the login is rejected at once, and the service hangs" 0.5 'block_login "server01", jam_service "server01"' || exit
 
+# One probe of the port only connects, and keeps passing.
+for port in 53 389 1883 3128 3306; do
+    RESOURCES="<unit name='db.service' port='$port' start-timeout='40'/>" configure default.lua
+    moves "the server of port $port hangs" 60 'hang_disk "server01"' || exit
+    moves "its service hangs" 60 'jam_service "server01"' || exit
+    stays "its login is rejected" 'block_login "server01"' || exit
+done
+sed -i 's,<gateway,<share path="/srv/db"/><fence kind="self"/>&,' baton.xml
+simulate <<'END' || exit
+return scenario "a connection does not call off self-fencing" {
+    at(60, hang_disk "server01"),
+    expect.serves("server02", { from = 240 }),
+    ends(400),
+}
+END
+simulate <<'END' || exit
+return scenario "a request that was never answered does not count" {
+    at(0, fail_probe("server01", "service_reply")),
+    expect.outage { at_most = 0 },
+    ends(400),
+}
+END
+
 # The service has no port.
 RESOURCES="<unit name='worker.service'/>" configure default.lua
 moves "Linux hangs later" 60 'hang_disk "server01"' || exit

@@ -17,3 +17,15 @@ for attributes in "page='/'" "port='80' page='health'"; do
     RESOURCES="<unit name='web' $attributes/>" configure default.lua
     says 'a page is a path or a URL, and needs a port' simulate baton.xml failover
 done
+
+RESOURCES="<unit name='web' port='80' page='/'/>" configure default.lua
+simulate <<'END' || fail "the page / gets 30 s for an error"
+return scenario "an application is deployed, and later breaks" {
+    at(60, fail_probe("server01", "web_page")),
+    at(88, pass_probe("server01", "web_page")),
+    at(200, fail_probe("server01", "web_page")),
+    expect.outage { at_most = 0, to = 228 },
+    expect.logged "restart in place on server01 begins",
+    ends(240),
+}
+END

@@ -138,6 +138,7 @@ const struct option_row option_rows[] = {
     {"new", "with", TEXT(with, "UNIT,UNIT"), "its companions, or none (default: as found)"},
     {"new", "port", LIST(ports, "N"), "the TCP port to probe, or none; one per unit"},
     {"new", "page", TEXT(page, "PATH|URL"), "the web page to probe, or none"},
+    {"new", "same-files", TEXT(same_files, "PATH,…|none"), "what must be the same on all servers"},
     {"new", "mail-policy", TEXT(mail_policy, "hot|cold|none"),
      "the standby for Postfix with Dovecot"},
     {"new", "address", TEXT(address, "IP"), "floating address for clients, or \"none\""},

@@ -155,6 +155,7 @@ static void print_plan(const struct wizard *wizard)
             out, "  - let the active server %s if it can reach neither batond nor the share\n",
             wizard->on_windows ? "KILL the service" : "RESET itself");
     }
+    new_print_files_plan(wizard);
     if (wizard->notify[0] != '\0') {
         fprintf(out, "  - send a test message\n");
     }
@@ -213,14 +214,38 @@ static bool needs_share_setup(const json_t *checks)
     return false;
 }
 
+static void print_finding(const struct wizard *wizard, const char *label, const json_t *check)
+{
+    const char *node = json_text_at(check, "node");
+
+    fprintf(
+        wizard->out, "%s: %s%s%s (check: %s)\n", label, node, node[0] != '\0' ? ": " : "",
+        json_text_at(check, "detail"), json_text_at(check, "title"));
+    if (json_text_at(check, "advice")[0] != '\0') {
+        fprintf(wizard->out, "  do this: %s\n", json_text_at(check, "advice"));
+    }
+}
+
 int new_report_checks(struct wizard *wizard, const json_t *checks)
 {
     static const char *const later[] = {"drill", "fence", "licence", NULL};
     static const char *const by_set_up[] = {
         "failover-config", "failover-same", "paths", "ports", "iis", "probes", NULL};
     static const char *const warnings[] = {
-        "announced",    "source-address", "clock",         "same-software", "same-postfix",
-        "same-dovecot", "same-users",     "same-settings", "dependents",    NULL};
+        "announced",
+        "source-address",
+        "clock",
+        "same-software",
+        "same-postfix",
+        "same-dovecot",
+        "same-users",
+        "same-settings",
+        "dependents",
+        "same-files",
+        "local-data",
+        "floating-answers",
+        "service-certificate",
+        NULL};
     const json_t *check;
     int failed = 0;
     size_t i;
@@ -239,13 +264,7 @@ int new_report_checks(struct wizard *wizard, const json_t *checks)
             continue;
         }
         failed += !warns;
-        fprintf(
-            wizard->out, "%s: %s%s%s (check: %s)\n", warns ? "warning" : "FAILED", node,
-            node[0] != '\0' ? ": " : "", json_text_at(check, "detail"),
-            json_text_at(check, "title"));
-        if (json_text_at(check, "advice")[0] != '\0') {
-            fprintf(wizard->out, "  do this: %s\n", json_text_at(check, "advice"));
-        }
+        print_finding(wizard, warns ? "warning" : "FAILED", check);
     }
     return failed;
 }
@@ -403,6 +422,38 @@ static bool is_group_healthy(const json_t *status)
     return served && !json_is_object(json_object_get(group, "move"));
 }
 
+/* Some checks have a result only now that the service runs with its address. */
+static void print_readiness(const struct wizard *wizard, const json_t *group)
+{
+    bool is_ready = json_array_size(json_object_get(group, "ready")) > 0;
+    const json_t *check;
+    size_t i;
+
+    fputc('\n', wizard->out);
+    json_array_foreach(json_object_get(json_object_get(group, "readiness"), "checks"), i, check)
+    {
+        if (strcmp(json_text_at(check, "outcome"), "fail") == 0 && !problem_is_advisory(check)) {
+            print_finding(wizard, "warning", check);
+            is_ready = false;
+        }
+    }
+    new_print_udp_tests(wizard);
+    if (is_ready) {
+        fprintf(
+            wizard->out,
+            "%s is ready for a failover. Test a move to the standby and back: baton drill %s "
+            "--wait\n",
+            wizard->group, wizard->group);
+    } else {
+        fprintf(
+            wizard->out,
+            "Baton guards %s, but a failover may not work yet. Correct what is named above, and "
+            "check again: baton preflight %s\n",
+            wizard->group, wizard->group);
+    }
+    new_summarize_fencing(wizard);
+}
+
 static bool wait_until_ready(struct wizard *wizard, const struct args *args)
 {
     json_t *status = NULL;
@@ -435,6 +486,9 @@ static bool wait_until_ready(struct wizard *wizard, const struct args *args)
     } else if (json_bool_at(status, "ok")) {
         fputc('\n', wizard->out);
         status_print(wizard->out, args, status);
+    }
+    if (ready) {
+        print_readiness(wizard, json_array_get(json_object_get(status, "groups"), 0));
     }
     json_decref(status);
     return ready || new_fail(
@@ -487,14 +541,6 @@ static bool start_group(struct wizard *wizard)
     if (ok) {
         new_await_groups(wizard);
         ok = wait_until_ready(wizard, &args);
-    }
-    if (ok) {
-        fprintf(
-            wizard->out,
-            "\n%s is ready for a failover. Test a move to the standby and back: baton drill %s "
-            "--wait\n",
-            wizard->group, wizard->group);
-        new_summarize_fencing(wizard);
     }
     test_notification(wizard);
     new_print_pool_steps(wizard);

@@ -8,6 +8,7 @@
  *   new_questions.c  the other questions, and the validation of the answers
  *   new_units.c      the units of the service, their companions, and the mail policy
  *   new_probes.c     the ports and the page to probe, and what the probes will not notice
+ *   new_files.c      the files that must be the same on all servers
  *   new_address.c    finds the network and interface of the floating address
  *   new_disk.c       checks the disk that moves with the service
  *   new_fence.c      checks whether self-fencing is possible, and prints advice on fences
@@ -39,6 +40,7 @@
 #define NEW_UNTOUCHED   "Nothing was changed."
 #define NEW_OWN_ACCOUNT "baton-login" /* keys.sh creates and deletes it. */
 #define NEW_WORD_SIZE   256
+#define NEW_PATHS_SIZE  1024
 #define NEW_UNITS_MAX   8
 #define NEW_MAIL_POLICY "postfix-floating-ip.lua"
 #define NEW_OUTPUT_SIZE 65536
@@ -110,6 +112,7 @@ struct wizard {
     bool has_mail_policy;                     /* With a hot standby, the shape is NEW_PROXY. */
     enum new_shape shape;
     char device[NEW_WORD_SIZE], directory[NEW_WORD_SIZE];
+    char same_files[NEW_PATHS_SIZE], accepted[NEW_PATHS_SIZE]; /* Those settings, or empty. */
     bool share_mounted;
     bool has_fence; /* The new group gets self-fencing or ARP fencing. */
 
@@ -214,6 +217,8 @@ bool new_has_unit_fact(
     const struct wizard *wizard, const char *unit, const char *kind, const char *value);
 /* Returns the mail policy's default port for the unit, or 0 if that policy lacks the unit. */
 int new_get_mail_port(const char *unit);
+/* Returns the port on which the mail policy can probe that unit, or 0. */
+int new_choose_mail_port(const struct wizard *wizard, const struct new_unit *unit);
 bool new_is_in_mail_policy(const struct wizard *wizard, const struct new_unit *unit);
 
 /* ---- new_probes.c ---- */
@@ -225,6 +230,15 @@ bool new_prompt_probes(struct wizard *wizard);
 /* Fails if the controller can't reach the port of a unit that runs on the server. */
 bool new_check_ports(struct wizard *wizard, const struct new_server *server);
 void new_print_unnoticed(const struct wizard *wizard);
+/* Says which UDP ports a client should try at the floating address. */
+void new_print_udp_tests(const struct wizard *wizard);
+
+/* ---- new_files.c ---- */
+
+/* Sets `same_files` from the option or to the units' configuration, and `accepted` to the keys that
+ * a package has generated there. */
+bool new_choose_same_files(struct wizard *wizard);
+void new_print_files_plan(const struct wizard *wizard);
 
 /* ---- new_address.c ---- */
 

@@ -266,10 +266,16 @@ static void print_settings(const struct wizard *wizard, FILE *out)
     if (wizard->has_mail_policy) {
         fputs("    <policy file=\"" NEW_MAIL_POLICY "\">", out);
         print_mail_settings(wizard, out);
-    } else if (is_unmounted || needs_sudo) {
+    } else if (is_unmounted || needs_sudo || wizard->same_files[0] != '\0') {
         fputs("    <policy>", out);
     } else {
         return;
+    }
+    if (wizard->same_files[0] != '\0') {
+        new_print_escaped(out, "<set name=\"same_files\" value=\"", wizard->same_files, "\"/>");
+    }
+    if (wizard->accepted[0] != '\0') {
+        new_print_escaped(out, "<set name=\"accepted\" value=\"", wizard->accepted, "\"/>");
     }
     fprintf(
         out, "%s%s</policy>\n", is_unmounted ? "<set name=\"share_mounted\" value=\"false\"/>" : "",

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define RECOMMENDATION "Recommended: turn it on. Without a fence, a dead server needs a person.\n"
+
 /* The self-fencing watcher's scripts, embedded to test whether a server meets their
  * requirements. */
 EMBED_TEXT(new_watcher_common_sh, BATON_WATCHER_COMMON_SH);
@@ -84,12 +86,12 @@ bool new_review_fencing(struct wizard *wizard, bool *offered)
             wizard->out, "With the ARP fence (--fence arp) the standby takes the address when no "
                          "machine answers for it, as with keepalived.\n"
                          "The drawback: a server that was only unplugged keeps the address too, "
-                         "until Baton reaches it again.\n");
+                         "until Baton reaches it again.\n" RECOMMENDATION);
         *offered = true;
         return true;
     }
     recommend_hypervisor_fence(wizard);
-    if (!wizard->has_fence && (wizard->args->fence != NULL || wizard->share[0] == '\0')) {
+    if (!wizard->has_fence && wizard->args->fence != NULL) {
         return true;
     }
     if (!find_obstacle(wizard, obstacle, sizeof obstacle)) {
@@ -101,7 +103,7 @@ bool new_review_fencing(struct wizard *wizard, bool *offered)
             wizard->out,
             "With self-fencing (--fence self) the standby replaces a dead server automatically.\n"
             "The drawback: the active server %s when it has reached neither batond nor the share "
-            "for over 20 seconds%s.\n",
+            "for over 20 seconds%s.\n" RECOMMENDATION,
             wizard->on_windows ? "kills the service" : "resets itself, as in a power cut,",
             wizard->on_windows ? ". baton-fencing(7) describes the limits of this on Windows"
                                : ", or when it fails to stop the service");
@@ -110,7 +112,11 @@ bool new_review_fencing(struct wizard *wizard, bool *offered)
             wizard, BATON_REFUSED, "self-fencing is not possible: %s. Leave out --fence self",
             obstacle);
     } else {
-        fprintf(wizard->out, "Self-fencing is not possible: %s.\n", obstacle);
+        fprintf(
+            wizard->out,
+            "Self-fencing is not possible: %s. Recommended: add another fence afterwards; see "
+            "baton-fencing(7).\n",
+            obstacle);
     }
     return true;
 }

@@ -13,13 +13,15 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define CONNECT_S 5
-#define LISTEN_S  2 /* time for a greeting, or for a response */
-#define PAGE_S    10L
+#define CONNECT_S      5
+#define LISTEN_S       2 /* time for a greeting, or for a response */
+#define PAGE_S         10L
 
-/* The ports whose protocol lua/loader/probe_list.lua speaks, the most telling first. */
-static const int spoken_ports[] = {25,   143,  587,  110,  80, 443, 8080,
-                                   8443, 3306, 5432, 6379, 21, 22};
+#define EPHEMERAL_PORT 32768 /* from here up, a UDP socket is usually that of a client */
+
+/* The ports whose protocol lua/loader/port_probes.lua speaks, the most telling first. */
+static const int spoken_ports[] = {25,   143, 587, 110, 80,   443,  8080, 8443, 3306, 5432,
+                                   6379, 53,  389, 636, 1883, 8883, 3128, 21,   22};
 #define N_SPOKEN ((int)(sizeof spoken_ports / sizeof spoken_ports[0]))
 
 /* Returns the port's index in `spoken_ports`, or N_SPOKEN. */
@@ -31,6 +33,11 @@ static int rank_port(int port)
         rank++;
     }
     return rank;
+}
+
+static bool is_protocol_known(const struct wizard *wizard, const struct new_unit *unit)
+{
+    return rank_port(unit->port) < N_SPOKEN || new_is_in_mail_policy(wizard, unit);
 }
 
 static bool is_https_port(int port)
@@ -163,7 +170,7 @@ static bool prompt_port(struct wizard *wizard, struct new_unit *unit)
     int port;
 
     if (new_is_in_mail_policy(wizard, unit) && unit->port == 0) {
-        unit->port = new_get_mail_port(unit->name);
+        unit->port = new_choose_mail_port(wizard, unit);
         return true;
     }
     if (unit->is_port_chosen || strcmp(wizard->args->ports, NEW_NONE) == 0) {
@@ -213,7 +220,7 @@ static void find_protocol(const struct wizard *wizard, struct new_unit *unit)
     const char *address = find_instance(wizard, unit);
 
     unit->speaks_http = unit->port == 80 || unit->port == 8080 || is_https_port(unit->port);
-    if (address != NULL && unit->port != 0 && rank_port(unit->port) == N_SPOKEN) {
+    if (address != NULL && unit->port != 0 && !is_protocol_known(wizard, unit)) {
         observe_protocol(unit, address);
     }
 }
@@ -350,7 +357,15 @@ bool new_prompt_probes(struct wizard *wizard)
         }
         find_protocol(wizard, &wizard->units[i]);
     }
-    return prompt_page(wizard);
+    if (!prompt_page(wizard)) {
+        return false;
+    }
+    for (struct new_unit *unit = wizard->units; unit < wizard->units + wizard->n_units; unit++) {
+        if (unit->speaks_http && unit->page[0] == '\0' && !is_protocol_known(wizard, unit)) {
+            unit->greeting = "HTTP/";
+        }
+    }
+    return true;
 }
 
 bool new_check_ports(struct wizard *wizard, const struct new_server *server)
@@ -397,7 +412,7 @@ static void print_unprobed(
 static void print_unit_limits(const struct wizard *wizard, const struct new_unit *unit)
 {
     bool has_page = unit->page[0] != '\0';
-    bool awaits_response = has_page || unit->greeting != NULL || rank_port(unit->port) < N_SPOKEN;
+    bool awaits_response = has_page || unit->greeting != NULL || is_protocol_known(wizard, unit);
     FILE *out = wizard->out;
 
     if (unit->port == 0) {
@@ -429,6 +444,38 @@ void new_print_unnoticed(const struct wizard *wizard)
     }
     fprintf(
         wizard->out,
+        "  - local data in files that the service opens only briefly: a move leaves them behind\n"
         "  - wrong answers, failing logins, or the failure of a service that is not listed above\n"
         "A command of your own can test more: see `check` in baton-resources(7).\n\n");
+}
+
+/* A UDP service may also reply from the server's own address, which its clients ignore. */
+static void print_udp_test(const struct wizard *wizard, const struct new_unit *unit)
+{
+    json_t *ports = new_list_unit_facts(wizard, unit->name, "udp"), *value;
+    char list[NEW_WORD_SIZE] = "";
+    const char *port;
+
+    json_object_foreach(ports, port, value)
+    {
+        if (unit->port == 0 || parse_port(port) < EPHEMERAL_PORT) {
+            names_append(list, sizeof list, port);
+        }
+    }
+    if (list[0] != '\0') {
+        fprintf(
+            wizard->out,
+            "%sBaton can't test whether %s answers at the floating address %s on UDP port %s.\n"
+            "  do this: use that address from a client, now and after a move. If no reply comes "
+            "from it, let the service bind that address.\n",
+            unit->port == 0 ? "warning: " : "", unit->name, wizard->floating, list);
+    }
+    json_decref(ports);
+}
+
+void new_print_udp_tests(const struct wizard *wizard)
+{
+    for (int i = 0; i < wizard->n_units && wizard->floating[0] != '\0'; i++) {
+        print_udp_test(wizard, &wizard->units[i]);
+    }
 }

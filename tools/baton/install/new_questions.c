@@ -279,7 +279,8 @@ static bool prompt_disk(struct wizard *wizard)
     return new_get_answer(wizard, &directory);
 }
 
-/* Asks whether to enable self-fencing or ARP fencing. The default is no, even with --yes. */
+/* Asks whether to enable self-fencing or ARP fencing. A fence may reset a server, and without
+ * one a dead server is not replaced. So Enter chooses neither, and --yes turns none on. */
 static bool prompt_fence(struct wizard *wizard)
 {
     struct question fence = {
@@ -287,7 +288,7 @@ static bool prompt_fence(struct wizard *wizard)
                                    : "Turn self-fencing on (y or n)?",
         "--fence",
         wizard->args->fence,
-        "n",
+        NULL,
         NEW_NONE,
         new_set_fence};
     bool offered = false;
@@ -426,5 +427,6 @@ bool new_prompt_all(struct wizard *wizard)
         snprintf(
             name, sizeof name, "%.*s", (int)strspn(wizard->unit, NEW_ALNUM "-_"), wizard->unit);
     }
-    return prompt_fence(wizard) && new_get_answer(wizard, &group) && prompt_receiver(wizard);
+    return new_choose_same_files(wizard) && prompt_fence(wizard) &&
+           new_get_answer(wizard, &group) && prompt_receiver(wizard);
 }

@@ -7,8 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SMTP_PORT 25
-#define IMAP_PORT 143
+#define SMTP_PORT  25
+#define IMAP_PORT  143
+#define IMAPS_PORT 993
 
 int new_get_mail_port(const char *unit)
 {
@@ -382,18 +383,31 @@ static int count_instances(const struct wizard *wizard, const struct new_unit *u
     return count;
 }
 
-/* Returns true if the service has the policy's unit for this port, and that unit may listen on it.
- */
-static bool has_mail_unit(const struct wizard *wizard, int port)
+static bool listens_on(const struct wizard *wizard, const struct new_unit *unit, int port)
 {
     char text[16];
 
     snprintf(text, sizeof text, "%d", port);
+    return new_has_unit_fact(wizard, unit->name, "listens", text);
+}
+
+int new_choose_mail_port(const struct wizard *wizard, const struct new_unit *unit)
+{
+    int usual = new_get_mail_port(unit->name);
+
+    if (count_instances(wizard, unit) == 0 || listens_on(wizard, unit, usual)) {
+        return usual;
+    }
+    return usual == IMAP_PORT && listens_on(wizard, unit, IMAPS_PORT) ? IMAPS_PORT : 0;
+}
+
+/* Returns true if the service has the policy's unit for this usual port, and it can be probed. */
+static bool has_mail_unit(const struct wizard *wizard, int port)
+{
     for (const struct new_unit *unit = wizard->units; unit < wizard->units + wizard->n_units;
          unit++) {
         if (new_get_mail_port(unit->name) == port) {
-            return count_instances(wizard, unit) == 0 ||
-                   new_has_unit_fact(wizard, unit->name, "listens", text);
+            return new_choose_mail_port(wizard, unit) != 0;
         }
     }
     return false;
@@ -467,7 +481,7 @@ static bool set_mail_policy(struct wizard *wizard, const char *answer)
 
 bool new_prompt_mail_policy(struct wizard *wizard)
 {
-    static const char needs[] = "needs Postfix on port 25 and Dovecot on port 143";
+    static const char needs[] = "needs Postfix on port 25 and Dovecot on port 143 or 993";
     const char *standby = propose_standby(wizard);
     struct question question = {
         "Use the mail policy (hot, cold or none)?",

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define CHECKS_MS 20000 /* how long status_await_checks waits */
+#define CHECKS_MS 60000 /* how long status_await_checks waits */
 #define POLL_US   250000
 
 static const char *get_level_colour(enum headline_level level)
@@ -110,6 +110,7 @@ static void print_servers(FILE *out, const json_t *nodes)
 static void print_group(FILE *out, const struct args *args, const json_t *group)
 {
     json_t *problems = problem_list(group), *omitted = headline_list_omitted(group);
+    const json_t *no_fence = json_find_item(problems, "code", "no-fence");
 
     print_headline(out, group);
     if (args->why) {
@@ -126,6 +127,8 @@ static void print_group(FILE *out, const struct args *args, const json_t *group)
     print_alarms(out, omitted);
     if (args->details) {
         print_problems(out, problems, "advice", ansi_dim());
+    } else if (no_fence != NULL) {
+        fprintf(out, "%s%s%s\n", ansi_dim(), json_text_at(no_fence, "cause"), ansi_reset());
     }
     json_decref(omitted);
     json_decref(problems);
@@ -158,6 +161,27 @@ static void print_group_row(
     json_decref(omitted);
 }
 
+static void print_unfenced(FILE *out, const json_t *groups)
+{
+    const json_t *group, *unfenced = NULL;
+    size_t i, count = 0;
+
+    json_array_foreach(groups, i, group)
+    {
+        if (json_find_item(json_object_get(group, "problems"), "code", "no-fence") != NULL) {
+            unfenced = group;
+            count++;
+        }
+    }
+    if (count == 1) {
+        fprintf(
+            out, "The group %s has no fence: a dead server needs a person.\n",
+            json_text_at(unfenced, "name"));
+    } else if (count > 1) {
+        fprintf(out, "%zu groups have no fence: a dead server needs a person.\n", count);
+    }
+}
+
 /* Prints one row for each group, the worst first. */
 static void print_overview(FILE *out, const json_t *groups)
 {
@@ -179,6 +203,7 @@ static void print_overview(FILE *out, const json_t *groups)
             }
         }
     }
+    print_unfenced(out, groups);
     if (worst_group != NULL) {
         fprintf(
             out, "For all problems of a group, and what to do: baton status %s\n",

@@ -66,7 +66,7 @@ static const struct {
 } wrong[] = {
     {"evrey", "1", "this policy has no such setting; did you mean \"every\"?"},
     {"TIMEOUT", "1", "this policy has no such setting; did you mean \"timeout\"?"},
-    {"colour", "red", "this policy has no such setting; there are: alerts, "},
+    {"colour", "red", "this policy has no such setting; there are: accepted, alerts, "},
     {"standby", "cols", "not \"cols\"; did you mean \"cold\"?"},
     {"failback", "flase", "not \"flase\"; did you mean \"false\"?"},
     {"every", "2x", "not \"2x\""},

@@ -78,7 +78,8 @@ TEST(status_of_a_healthy_group_is_its_sentence_and_its_servers)
     cli_run("status mail");
     cli_expect("Nothing to do.\n* server01  Active   for ");
     cli_expect("healthy\n  server02  Standby  for ");
-    ck_assert_int_eq(count_output_lines(), 3);
+    cli_expect("needs a person");
+    ck_assert_int_eq(count_output_lines(), 4);
 }
 
 TEST(status_gives_each_group_one_row_and_the_troubled_one_comes_first)
@@ -88,7 +89,8 @@ TEST(status_gives_each_group_one_row_and_the_troubled_one_comes_first)
     cli_expect("\nmail  runs on server01. server02 is ready.\n");
     cli_expect("baton status empty\n");
     cli_run_on_tty(70, "status");
-    ck_assert_int_eq(count_output_lines(), 3);
+    cli_expect("needs a person");
+    ck_assert_int_eq(count_output_lines(), 4);
 }
 
 TEST(metrics_list_the_problems)

@@ -29,6 +29,31 @@ static bool is_direct_probe(const struct group_probe_rules *rules)
     return rules->answers && rules->role != GROUP_ROLE_LOGIN;
 }
 
+/* Returns true if a service on the node has responded before, and now leaves a connection waiting.
+ */
+static bool has_hung_service(const struct group *g, int node)
+{
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        const struct group_probe_rules *rules = &g->rules.probe[i];
+        const struct group_health *health = &g->node[node].health.probe[i];
+        bool has_timed_out =
+            health->last == GROUP_FAIL && health->latency_us >= rules->response_timeout_ms * 1000;
+        bool has_responded = (g->node[node].status.unproven_probes >> i & 1) == 0;
+
+        if (rules->own && is_direct_probe(rules) && has_timed_out && has_responded) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A mere connection counts as an answer only for want of better evidence. */
+static bool is_pass_an_answer(
+    const struct group *g, int node, const struct group_probe_rules *rules)
+{
+    return !rules->only_connects || !has_hung_service(g, node);
+}
+
 /* Returns true if the last run of a probe has reached a service on the node. An answer at the
  * floating address is the owner's, unless another node runs the service. */
 bool silence_is_service_answering(const struct group *g, int node)
@@ -40,8 +65,9 @@ bool silence_is_service_answering(const struct group *g, int node)
         const struct group_health *health = &g->node[node].health.probe[i];
         bool is_floating = has_address && rules->own && rules->response_timeout_ms > 0;
         bool has_passed = health->last == GROUP_OK && !health->warning;
+        bool reaches_node = is_direct_probe(rules) || is_floating;
 
-        if (has_passed && (is_direct_probe(rules) || is_floating)) {
+        if (has_passed && reaches_node && is_pass_an_answer(g, node, rules)) {
             return true;
         }
     }
@@ -205,7 +231,9 @@ enum group_outcome silence_apply_probe(
     } else if (is_direct_probe(rules) && outcome == GROUP_OK && !ev->u.observed.warning) {
         contact->witnessed_ms = 0;
         record_sign_of_life(contact, g->now_ms);
-        silence_record_answer(g, node, g->now_ms);
+        if (is_pass_an_answer(g, node, rules)) {
+            silence_record_answer(g, node, g->now_ms);
+        }
     } else if (rules->response_timeout_ms > 0) {
         track_witness(g, fx, ev);
     }

@@ -1,0 +1,44 @@
+--- The setting `accepted`: the findings of readiness checks that the administrator has declared as intended.
+---
+--- A finding is a path, which includes everything below it, or `address:PORT` or `certificate:PORT`.
+
+local setting_values = require "setting_values"
+local tables         = require "tables"
+
+local findings = {}
+
+--- Returns the accepted findings. Raises an error for an invalid one.
+---@return string[]
+function findings.list_accepted()
+    local list = {}
+    for word in tostring(setting_values.values.accepted or ""):gmatch "[^,%s][^,]*" do
+        local finding = word:match "^(.-)/*%s*$"
+        if not (finding:find "^/" or finding:find "^address:%d+$" or finding:find "^certificate:%d+$") then
+            error(('set name="accepted": "%s" is not a path, address:PORT or certificate:PORT'):format(word), 0)
+        end
+        table.insert(list, finding)
+    end
+    return list
+end
+
+--- Returns true if the setting lists the finding.
+---@param finding string
+---@return boolean
+function findings.is_accepted(finding)
+    return tables.contains(findings.list_accepted(), finding)
+end
+
+--- Returns the advice of a check, followed by how to accept its findings instead.
+---@param advice string
+---@param found string[]
+---@return string
+function findings.format_advice(advice, found)
+    local accepted = findings.list_accepted()
+    local how = ('add <set name="accepted" value="%s"/> to the group\'s <policy>'):format(table.concat(found, ","))
+    if accepted[1] then
+        how = ("add %s to the setting accepted"):format(table.concat(found, ","))
+    end
+    return ("%s. If that is as intended, %s, and run: baton reload"):format(advice, how)
+end
+
+return findings

@@ -1,0 +1,299 @@
+--- The readiness checks that look at the running service: its open files, its listeners and its certificates.
+
+local findings     = require "findings"
+local remote       = require "remote"
+local tables       = require "tables"
+local unit_scripts = require "unit_scripts"
+local witness      = require "witness"
+
+local service_checks = {}
+
+local PROCESSES   = script_file "preflight/processes.sh"
+local LOCAL_FILES = script_file "preflight/local_files.sh"
+local SOCKETS     = script_file "preflight/sockets.sh"
+local CERTIFICATE = script_file "preflight/certificate.sh"
+
+local DAY = 86400
+local NAMED_MAX = 3 -- paths in one result; the status cuts longer texts off
+
+local function is_service(r)
+    return not (r.address or r.disk)
+end
+
+-- Runs a script that follows processes.sh, for these resources. Waits.
+local function inspect(node, script, services, ...)
+    local names = {}
+    for _, r in ipairs(services) do
+        table.insert(names, r.unit or r.port or "")
+    end
+    local text = unit_scripts.READ_SERVICE .. PROCESSES .. "\n" .. script
+    return node:exec { command = remote.shell(text, table.concat(names, " "), ...), timeout = 25 }
+end
+
+-- Returns the listeners of the resources as a list of { protocol, address, port }; none if they are unknown. Waits.
+local function list_sockets(node, services)
+    local sockets = {}
+    if not remote.is_windows(node) then
+        for protocol, address, port in (inspect(node, SOCKETS, services).out or ""):gmatch "(%l+) (%S+) (%d+)" do
+            table.insert(sockets, { protocol = protocol, address = address, port = tonumber(port) })
+        end
+    end
+    return sockets
+end
+
+-- ---- The data ----------------------------------------------------------------------------------
+
+-- Returns what to move for these files: their topmost directories. A file in /etc or /var/lib stands for itself.
+local function list_places(files)
+    local all = {}
+    for _, file in ipairs(files) do
+        all[file:match "^(/[^/]+/[^/]+/.+)/[^/]+$" or file] = true
+    end
+    local places = {}
+    for place in pairs(all) do
+        local function contains_place(parent) return place:sub(1, #parent + 1) == parent .. "/" end
+        if #places < NAMED_MAX and not tables.find(places, contains_place) then
+            table.insert(places, place)
+        end
+    end
+    return places
+end
+
+local function check_data(list, services, active)
+    local storage = tables.join({ group.share }, tables.list_field(list, "directory"))
+    local result = inspect(active, LOCAL_FILES, services, table.concat(storage, "\n"),
+        table.concat(findings.list_accepted(), "\n"))
+    if not result.ok then
+        return remote.to_unknown(result)
+    end
+    local files = {}
+    for file in result.out:gmatch "[^\n]+" do
+        table.insert(files, file)
+    end
+    if #files == 0 then
+        return true, "no local data file is open for writing on " .. active.name
+    end
+    local names = table.concat(files, ", ", 1, math.min(#files, NAMED_MAX))
+    if #files > NAMED_MAX then
+        names = names .. " and more"
+    end
+    local places = list_places(files)
+    local advice = ("move %s to %s, and configure that on all servers")
+        :format(table.concat(places, ", "), storage[1] or 'a shared disk or a share (<share path="…"/> in the group)')
+    return false, ("a move would leave behind what the service writes on %s: %s"):format(active.name, names),
+        findings.format_advice(advice, places)
+end
+
+-- ---- The floating address ----------------------------------------------------------------------
+
+local ANY_ADDRESS = tables.to_set { "*", "0.0.0.0", "::" }
+local EPHEMERAL_PORT = 32768 -- from here up, a UDP socket is that of a client
+
+-- Returns true if the controller or a standby can connect to the port at one of the floating addresses. Waits.
+local function is_port_reached(active, port)
+    for _, address in ipairs(group.addresses) do
+        local function can_connect(node) return node ~= active and witness.can_connect(node, address.ip, port) end
+        if tcp { host = address.ip, port = port, timeout = 3 }.ok or tables.find(group.nodes, can_connect) then
+            return true
+        end
+    end
+    return false
+end
+
+-- Returns a port of the resource that works only at the node's own address, or nil. Waits.
+local function find_unreached_port(active, r)
+    if r.port then
+        local is_open = tcp { host = active.address, port = r.port, timeout = 3 }.ok
+        if is_open and not is_port_reached(active, r.port) then
+            return r.port
+        end
+        return nil
+    end
+    local floating = tables.to_set(tables.list_field(group.addresses, "ip"))
+    local unreached
+    for _, socket in ipairs(list_sockets(active, { r })) do
+        if socket.port < EPHEMERAL_PORT then
+            if ANY_ADDRESS[socket.address] or floating[socket.address] then
+                return nil
+            end
+            unreached = unreached or socket.port
+        end
+    end
+    return unreached
+end
+
+local function check_address(services, active)
+    for _, r in ipairs(services) do
+        local port = find_unreached_port(active, r)
+        if port and not findings.is_accepted("address:" .. port) then
+            local advice = ("let %s listen on all addresses on each server, open the firewall, and restart it")
+                :format(r.name)
+            return false, ("%s answers on port %d of %s, but not at the floating address %s")
+                :format(r.name, port, active.name, group.addresses[1].ip),
+                findings.format_advice(advice, { "address:" .. port })
+        end
+    end
+    return true, "on " .. active.name
+end
+
+-- ---- The certificates --------------------------------------------------------------------------
+
+-- The protocols of `openssl s_client -starttls`. MySQL is left out: it blocks a host that connects without a login.
+local STARTTLS = { [21] = "ftp", [25] = "smtp", [110] = "pop3", [143] = "imap", [389] = "ldap", [587] = "smtp",
+    [4190] = "sieve", [5222] = "xmpp", [5432] = "postgres" }
+local IMPLICIT_TLS = tables.to_set { 443, 465, 636, 853, 990, 993, 995, 5061, 5671, 8443, 8883 }
+local NO_TLS = tables.to_set { 22, 53, 80, 139, 445, 1883, 3128, 3306, 8080 }
+local GREETINGS = { ["220"] = "smtp", ["* OK"] = "imap", ["+OK"] = "pop3" }
+local MAIL_PROBES = tables.to_set { "smtp", "imap", "pop3" }
+
+-- Returns the options of openssl s_client for a port and its probe, or nil if the port can't be asked.
+local function choose_options(port, p)
+    local protocol = STARTTLS[port] or GREETINGS[p.expect]
+    if MAIL_PROBES[p.kind] and p.tls ~= "tls" then
+        protocol = p.kind
+    end
+    local is_unknown = p.kind and not (p.expect or NO_TLS[port])
+    if protocol then
+        return { "-starttls", protocol }
+    elseif IMPLICIT_TLS[port] or is_unknown then
+        return {}
+    end
+    return nil
+end
+
+-- Returns the options of openssl s_client by port: for the probed ports, and for other listeners that are known. Waits.
+local function list_tls_ports(list, services, node)
+    local ports = {}
+    for _, socket in ipairs(list_sockets(node, services)) do
+        if socket.protocol == "tcp" then
+            ports[socket.port] = choose_options(socket.port, {})
+        end
+    end
+    for _, name in ipairs(list.own) do
+        local p = list.probes[name]
+        local host, port = (p.url or ""):match "^https://([%w.-]+):?(%d*)"
+        if host then
+            ports[tonumber(port) or 443] = { "-servername", host }
+        elseif p.port and not p.host then
+            ports[p.port] = ports[p.port] or choose_options(p.port, p)
+        end
+    end
+    return ports
+end
+
+-- Returns what is wrong with the dates that certificate.sh has printed, or nil. A renewal is overdue in the last tenth
+-- of a certificate's life, which for Let's Encrypt is nine days.
+local function judge_dates(output)
+    local begins, ends, day = output:match "(%-?%d+)%s+(%-?%d+) (%S+)"
+    begins, ends = tonumber(begins), tonumber(ends)
+    if ends <= wall() then
+        return "has expired on " .. day
+    elseif begins > wall() + 60 then
+        return "is not valid yet"
+    elseif ends - wall() < math.min((ends - begins) / 10, 14 * DAY) then
+        return "expires on " .. day
+    end
+    return nil
+end
+
+local retry_at = {} -- by endpoint that has never shown a certificate, and may log each attempt as an error
+
+-- Returns the result of certificate.sh, or nil if the port has shown no certificate. Waits.
+local function read_certificate(host, port, options)
+    local endpoint = (host:find ":" and "[%s]:%d" or "%s:%d"):format(host, port)
+    if now() < (retry_at[endpoint] or 0) or not tcp { host = host, port = port, timeout = 3 }.ok then
+        return nil
+    end
+    local result = exec { command = { "sh", "-c", CERTIFICATE, "sh", endpoint, table.unpack(options) }, timeout = 15 }
+    if not result.ok or result.out ~= "" then
+        retry_at[endpoint] = 0
+        return result
+    elseif retry_at[endpoint] ~= 0 then
+        retry_at[endpoint] = now() + DAY
+    end
+    return nil
+end
+
+local function check_certificates(list, services, node, has_address)
+    local valid, invalid, found = {}, {}, {}
+    for port, options in pairs(list_tls_ports(list, services, node)) do
+        local finding = "certificate:" .. port
+        local result
+        if not findings.is_accepted(finding) then
+            result = read_certificate(node.address, port, options)
+            if not result and has_address then
+                result = read_certificate(group.addresses[1].ip, port, options)
+            end
+        end
+        if result and not result.ok then
+            return remote.to_unknown(result)
+        end
+        local problem = result and judge_dates(result.out)
+        if problem then
+            invalid[problem] = tables.join(invalid[problem] or {}, { port })
+            table.insert(found, finding)
+        elseif result then
+            table.insert(valid, port)
+        end
+    end
+    local texts = {}
+    for problem, ports in pairs(invalid) do
+        table.insert(texts, ("the certificate on port %s %s"):format(table.concat(ports, ", "), problem))
+    end
+    if #found > 0 then
+        local advice = ("install the renewed certificate on %s, and reload the service there"):format(node.name)
+        return false, table.concat(texts, "; "), findings.format_advice(advice, found)
+    elseif #valid == 0 then
+        return true, "not checked: no port of the service shows a certificate here"
+    end
+    return true, "on port " .. table.concat(valid, ", ")
+end
+
+-- ---- The checks --------------------------------------------------------------------------------
+
+--- Returns the checks that apply to the group.
+---@param list ResourceList
+---@param find_active fun(): Node  may wait
+---@param has_address fun(node: Node): boolean?  whether the floating addresses are up there; may wait
+---@return Check[]
+function service_checks.make(list, find_active, has_address)
+    local services, moving = {}, {}
+    for _, r in ipairs(list.judged) do
+        if is_service(r) and (r.unit or r.port) then
+            table.insert(services, r)
+        end
+    end
+    for _, r in ipairs(services) do
+        -- What runs on all servers has its own files on each. The mail policy checks where the mailboxes are.
+        if not r.is_required and r.name ~= "postfix" and r.name ~= "dovecot" then
+            table.insert(moving, r)
+        end
+    end
+    local checks = {}
+    findings.list_accepted() -- A mistake in the setting is an error when the policy is loaded.
+    if moving[1] and #group.nodes > 1 and not remote.on_windows() then
+        table.insert(checks, check { name = "local-data", title = "the data moves with the service", on = "group",
+            timeout = 60, run = function() return check_data(list, moving, find_active()) end })
+    end
+    if services[1] and group.floating then
+        local function run()
+            local active = find_active()
+            if not has_address(active) then
+                return true, "not checked: the service does not have the address yet"
+            end
+            return check_address(services, active)
+        end
+        table.insert(checks, check { name = "floating-answers", title = "the floating address answers", on = "group",
+            timeout = 120, run = run })
+    end
+    if services[1] then
+        local function run(node)
+            return check_certificates(list, services, node, group.floating and has_address(node))
+        end
+        table.insert(checks, check { name = "service-certificate", title = "the service's certificate is valid",
+            timeout = 240, run = run })
+    end
+    return checks
+end
+
+return service_checks

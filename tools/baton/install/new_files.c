@@ -1,0 +1,81 @@
+/* Chooses the files that must be the same on all servers, and says where the data stays. */
+#include "new.h"
+
+#include "base/text.h"
+
+#include <string.h>
+
+/* Returns true if another key of `paths` is a directory above `path`. */
+static bool is_covered(json_t *paths, const char *path)
+{
+    const char *other;
+    json_t *value;
+
+    json_object_foreach(paths, other, value)
+    {
+        if (strstr(path, other) == path && path[strlen(other)] == '/') {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Joins the paths that the servers have reported as `kind`, as far as they fit. The mail policy
+ * compares the configuration of its units itself. */
+static void join_paths(const struct wizard *wizard, const char *kind, char list[NEW_PATHS_SIZE])
+{
+    struct text_buffer out = {list, NEW_PATHS_SIZE, 0};
+    json_t *paths = json_object(), *value;
+    const char *path;
+
+    for (int i = 0; i < wizard->n_units; i++) {
+        if (!new_is_in_mail_policy(wizard, &wizard->units[i])) {
+            json_object_update_new(paths, new_list_unit_facts(wizard, wizard->units[i].name, kind));
+        }
+    }
+    json_object_foreach(paths, path, value)
+    {
+        if (!is_covered(paths, path) && out.len + strlen(path) + 1 < out.size) {
+            text_append(&out, "%s%s", out.len > 0 ? "," : "", path);
+        }
+    }
+    json_decref(paths);
+}
+
+bool new_choose_same_files(struct wizard *wizard)
+{
+    const char *given = wizard->args->same_files;
+
+    if (given == NULL) {
+        join_paths(wizard, "configuration", wizard->same_files);
+    } else if (strcmp(given, NEW_NONE) == 0) {
+        return true;
+    } else if (wizard->on_windows || given[0] != '/' || strlen(given) >= NEW_PATHS_SIZE) {
+        return new_fail(
+            wizard, BATON_INVALID,
+            "--same-files takes paths of Linux servers, such as /etc/bind,/etc/hosts, "
+            "or " NEW_NONE);
+    } else {
+        text_copy(wizard->same_files, sizeof wizard->same_files, given);
+    }
+    join_paths(wizard, "own-secret", wizard->accepted);
+    return true;
+}
+
+void new_print_files_plan(const struct wizard *wizard)
+{
+    if (wizard->same_files[0] != '\0') {
+        fprintf(
+            wizard->out, "  - warn if %s differs between the servers (--same-files names others)\n",
+            wizard->same_files);
+    } else if (
+        !wizard->on_windows && wizard->n_units > 0 &&
+        !new_is_in_mail_policy(wizard, &wizard->units[0])) {
+        fprintf(
+            wizard->out,
+            "  - compare no configuration between the servers (--same-files names it)\n");
+    }
+    if (wizard->share[0] == '\0' && wizard->shape != NEW_DISK) {
+        fprintf(wizard->out, "  - copy no data: without a share, each server keeps its own data\n");
+    }
+}
