@@ -543,6 +543,7 @@ void belief_apply_status(
     if (requested_ms > n->status.evidence_ms) {
         n->status.evidence_ms = requested_ms;
     }
+    silence_handle_status(g, fx, node);
     apply_status_reply(g, node, status, detail);
     count_report(g, fx, node);
     if (n->status.running == GROUP_YES || n->status.listener[0] != '\0') {

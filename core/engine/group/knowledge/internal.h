@@ -192,6 +192,8 @@ void silence_miss_status(struct group *g, int node, int64_t requested_ms);
 /* Returns the outcome to count for the probe. A lost ping is unknown if a firewall may drop it. */
 enum group_outcome silence_apply_probe(
     struct group *g, struct group_effects *fx, const struct group_event *ev);
+/* Discards what has failed while the owner gave no status. Call it before a status is applied. */
+void silence_handle_status(struct group *g, struct group_effects *fx, int node);
 void silence_restart_waits(struct group *g, int node);
 void silence_update(struct group *g, struct group_effects *fx, int node);
 /* Notes the time while no server answers. Called before each event. */

@@ -190,6 +190,23 @@ static void handle_return(struct group *g, struct group_effects *fx, int node)
     }
 }
 
+/* A very slow link fails the login and the probes, but an answer now and then prevents a silence.
+ */
+void silence_handle_status(struct group *g, struct group_effects *fx, int node)
+{
+    struct group_node *n = &g->node[node];
+
+    if (node != g->owner || n->status.is_current || group_is_silent(g, node)) {
+        return;
+    }
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        if (g->rules.probe[i].role == GROUP_ROLE_LOGIN && n->health.probe[i].status == GROUP_FAIL) {
+            n->contact.returned_ms = g->now_ms;
+            node_handle_return(g, fx, node);
+        }
+    }
+}
+
 /* Keeps another node's word until the probe has failed for that node too. */
 static void track_witness(struct group *g, struct group_effects *fx, const struct group_event *ev)
 {
