@@ -25,6 +25,7 @@ files["lua/**/*.lua"] = closed(seen_by_policies)
 files["policies/**/*.lua"] = closed { "commands", "default", "dovecot", "health", "iis", "json", "nlb", "postfix",
     "mail_checks", "remediation", "remote", "resource", "settings", "smartermail", "systemd", "windows",
     (table.unpack or unpack)(seen_by_policies) }
+files["core/check/trial/*.lua"] = closed(seen_by_policies)
 files["tests/live/**/*.lua"] = closed(seen_by_policies)
 files["tests/unit/**/*.lua"] = closed(seen_by_policies)
 files["tests/policy/bad/*.lua"] = closed(seen_by_policies)
@@ -52,7 +53,7 @@ local seen_by_scenarios = {
     "roll_back_store", "slow_service", "jam_service", "hang_disk", "refuse_login", "miss_address", "break_service", "steal_address", "release_address", "kill_daemon", "start_daemon", "failover", "failback", "drill", "fence_drill", "pause", "resume", "stop", "start", "restart", "confirm_stopped", "maintenance",
     "end_maintenance", "assume",
     "alert", "reload", "second_group", "begins", "fail_probe", "pass_probe", "command_prints", "url_answers",
-    "fail_hook", "pass_hook",
+    "fail_hook", "pass_hook", "slow_hook", "probe_value", "keep",
 }
 files["tests/scenario/**/*.lua"] = closed(seen_by_scenarios)
 files["tests/live/simulator/scenarios/*.lua"] = closed(seen_by_scenarios)

@@ -27,12 +27,22 @@ static struct loader_options make_options(const struct simulation *simulation)
                                    .lua_directory = simulation->lua_directory};
 }
 
+/* The argument of policy_source.read. */
+struct loading {
+    struct loader_options options; /* first, for loader_read_cached */
+    const struct simulation *simulation;
+};
+
 /* Registers the Lua globals, and applies any simulated configuration edit. [-0, +0] MAY_THROW */
 static void prepare_lua(lua_State *L)
 {
     const struct site *site = host_get_policy(L)->site;
+    const struct loading *loading = host_get_policy(L)->source->read_arg;
 
     loader_add_globals(L);
+    if (loading->simulation->instrument != NULL) {
+        loading->simulation->instrument(L, loading->simulation->instrument_arg);
+    }
     if (site->edits == 0 && site->added == NULL) {
         return;
     }
@@ -51,14 +61,14 @@ static enum baton_err load_cached_policy(
     struct policy **out, struct baton_error *error)
 {
     struct simulation *simulation = arg;
-    struct loader_options options = make_options(simulation);
+    struct loading loading = {make_options(simulation), simulation};
     struct policy_source source = {
         .file = simulation->policy_file,
         .text = simulation->policy_text,
         .len = simulation->policy_len,
         .read = loader_read_cached,
         .add_globals = prepare_lua,
-        .read_arg = &options,
+        .read_arg = &loading,
         .declares = true,
         .chunks = &simulation->cache->chunks,
     };

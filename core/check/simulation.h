@@ -26,6 +26,9 @@ struct simulation {
     json_t *hooks; /* the programs of each event that was looked up */
     bool borrows;  /* `config` and `cache` belong to the caller */
     char *shipped_lua;
+    /* Optional: runs in each policy's Lua state before it is loaded. [-0, +0] MAY_THROW */
+    void (*instrument)(struct lua_State *L, const void *arg);
+    const void *instrument_arg;
 };
 
 /* Opens a simulation from a configuration file. A NULL `group` selects the first enabled group; a

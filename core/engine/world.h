@@ -355,6 +355,8 @@ struct world_ops {
     enum group_outcome (*probe_stub)(struct world *world, int node, const char *probe);
     /* The same for a readiness check. */
     enum group_outcome (*check_stub)(struct world *world, int node, const char *check);
+    /* Optional: sets `value` and returns true if a scenario prescribes what a probe measures. */
+    bool (*value_stub)(struct world *world, int node, const char *probe, double *value);
     /* Returns milliseconds of a monotonic clock that keeps running during suspend. */
     int64_t (*now_ms)(struct world *world);
     /* Returns milliseconds since 1970, UTC; for display only. */
@@ -410,6 +412,11 @@ static inline enum group_outcome world_check_stub(struct world *world, int node,
 {
     return world->ops->check_stub != NULL ? world->ops->check_stub(world, node, check)
                                           : GROUP_UNKNOWN;
+}
+
+static inline bool world_value_stub(struct world *world, int node, const char *probe, double *value)
+{
+    return world->ops->value_stub != NULL && world->ops->value_stub(world, node, probe, value);
 }
 
 static inline enum group_outcome world_probe_stub(struct world *world, int node, const char *probe)

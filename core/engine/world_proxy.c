@@ -15,6 +15,11 @@ static enum group_outcome proxy_probe_stub(struct world *world, int node, const 
     return world_probe_stub(inner_world(world), node, probe);
 }
 
+static bool proxy_value_stub(struct world *world, int node, const char *probe, double *value)
+{
+    return world_value_stub(inner_world(world), node, probe, value);
+}
+
 static int64_t proxy_now_ms(struct world *world)
 {
     return world_now_ms(inner_world(world));
@@ -71,6 +76,7 @@ void world_proxy_init(struct world_proxy *front, struct world *to)
     front->ops = (struct world_ops){
         .check_stub = proxy_check_stub,
         .probe_stub = proxy_probe_stub,
+        .value_stub = proxy_value_stub,
         .now_ms = proxy_now_ms,
         .wall_ms = proxy_wall_ms,
         .cpu_time_ns = proxy_cpu_time_ns,

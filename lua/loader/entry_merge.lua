@@ -185,9 +185,8 @@ local function merge_listed(source, key, own, inherited)
     return entries
 end
 
-local function refuse_name(source, place, text, name, entries)
-    source.refuse(place, ("%s has no '%s'; there are: %s")
-        :format(text, name, table.concat(tables.list_field(entries, "name"), ", ")))
+local function format_unknown(owner, name, entries)
+    return ("%s has no '%s'; there are: %s"):format(owner, name, table.concat(tables.list_field(entries, "name"), ", "))
 end
 
 local function merge_named(source, key, entry, entries, inherited)
@@ -198,7 +197,8 @@ local function merge_named(source, key, entry, entries, inherited)
     end
     for _, field in ipairs(PARTS[key].needs) do
         if not entry[field] and not entry.builtin then
-            refuse_name(source, entry, ("a new entry needs `%s`, and the base"):format(field), entry.name, inherited)
+            local owner = ("a new entry needs `%s`, and the base"):format(field)
+            source.refuse(entry, format_unknown(owner, entry.name, inherited))
         end
     end
     insert_new(key, entries, inherited, PARTS[key].combine(source, entry, {}))
@@ -229,7 +229,8 @@ function entry_merge.merge(source, key, own, inherited)
             merge_named(source, key, tables.merge(source.copy(own[name]), { name = name }), entries, inherited)
         elseif own[name] or source.removes(name) then
             if not entry_merge.find(entries, name) then
-                refuse_name(source, own, key, name, entries)
+                local report = own[name] and source.refuse or source.warn
+                report(own, format_unknown(key, name, entries))
             end
         end
     end

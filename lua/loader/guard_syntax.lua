@@ -18,15 +18,21 @@ end
 
 --- Returns the text without comments and with empty strings. All lines keep their numbers.
 ---@param text string  valid Lua
+---@param keeps_strings? boolean  remove only the comments
 ---@return string code
-function guard_syntax.strip_quoted(text)
+function guard_syntax.strip_quoted(text, keeps_strings)
     text = text:gsub("\\[\\\"']", "")
     local parts, from = {}, 1
     for at in text:gmatch "()[\"'[-]" do
         local last = at >= from and skip_quoted(text, at)
         if last then
-            local mark = text:sub(at, at) == "-" and " " or '""'
-            table.insert(parts, text:sub(from, at - 1) .. mark .. text:sub(at, last):gsub("[^\n]+", ""))
+            local quoted = text:sub(at, last)
+            if text:sub(at, at) == "-" then
+                quoted = " " .. quoted:gsub("[^\n]+", "")
+            elseif not keeps_strings then
+                quoted = '""' .. quoted:gsub("[^\n]+", "")
+            end
+            table.insert(parts, text:sub(from, at - 1) .. quoted)
             from = last + 1
         end
     end
@@ -80,10 +86,11 @@ local function is_tested(code, first, after)
     return word_before == "not" or tables.contains({ "and", "then" }, word_after)
 end
 
---- Raises an error with file and line if the code uses a guard as a truth value.
+--- Warns if the code uses a guard as a truth value.
 ---@param file string
 ---@param code string  from guard_syntax.strip_quoted
-function guard_syntax.check(file, code)
+---@param warn fun(where: string, text: string)
+function guard_syntax.check(file, code, warn)
     local bindings = count_bindings(code)
     local variables = find_variables(code, bindings)
     for first, name, after in code:gmatch "()([%w_.:]+)()" do
@@ -97,9 +104,9 @@ function guard_syntax.check(file, code)
         if ends and is_tested(code, first, ends) then
             local _, breaks = code:sub(1, first):gsub("\n", "")
             local guard = is_maker and name .. "(…)" or name
-            error(("%s:%d: %s is a guard, not its result, so `if`, `and`, `or` and `not` always take it for true: "
-                .. "write %s(node, group) for the result, or combine guards with all, any and negate")
-                :format(file, breaks + 1, guard, guard), 0)
+            local text = "%s is a guard, not its result, so `if`, `and`, `or` and `not` always take it for true: "
+                .. "write %s(node, group) for the result, or combine guards with all, any and negate"
+            warn(("%s:%d"):format(file, breaks + 1), text:format(guard, guard))
         end
     end
 end

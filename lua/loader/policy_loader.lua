@@ -22,7 +22,7 @@ local core                -- the host's primitives
 local builtins = {}       -- the globals that every file sees
 local is_builtin          -- the set of their names
 local loaded = {}         -- the results of the files outside the library, by name
-local running             -- the text of the file that is being run
+local running             -- the text of the file that is being run; without comments, unless it is shipped
 local sources = {}        -- the texts of all files outside the library
 
 -- Read-only views ----------------------------------------------------------------------------------------------
@@ -108,9 +108,13 @@ local function run_file(name)
     local is_shipped = name and name:find "^policies/"
     if not is_shipped then
         local code = guard_syntax.strip_quoted(text)
-        guard_syntax.check(core.where(chunk):gsub(":%d+$", ""), code)
+        guard_syntax.check(core.where(chunk):gsub(":%d+$", ""), code, core.warn)
         load_public_modules(code:gmatch "[%w_]+")
+        text = guard_syntax.strip_quoted(text, true)
         load_public_modules(text:gmatch(QUOTED_WORD))
+        if not name then
+            core.set_code(code)
+        end
     end
     table.insert(sources, text)
     local outer = running
@@ -229,7 +233,7 @@ local function define_builtins()
     end })
 end
 
---- Runs the policy file. Raises an error if it is invalid, or if a part of the configuration has no effect.
+--- Runs the policy file. Raises an error if it is invalid. Reports the parts of the configuration without an effect.
 ---@param primitives table  the host's C functions
 ---@param complete fun(spec: table): ResourceList  completes the merged policy
 ---@return table spec
@@ -254,7 +258,8 @@ function policy_loader.load(primitives, complete)
     elseif not ok then
         error(list, 0)
     end
-    policy_merge.reject_unused(core, merged, list, table.concat(sources, "\n"))
+    local is_shipped = SHIPPED[core.site.policy_file:match "policies/([^/]*)%.lua$"]
+    policy_merge.report_unused(core, merged, list, table.concat(sources, "\n"), is_shipped)
     running, sources, setting_values.depth = nil, nil, nil
     guard_syntax, policy_merge = nil, nil -- see BUILDERS in prelude.lua
     return merged.spec

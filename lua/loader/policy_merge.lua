@@ -39,9 +39,10 @@ local PARTS = {
 --- The file of a policy, for the modules that merge its parts.
 ---@class PolicySource
 ---@field refuse fun(place: table, text: string)  raises an error with the line of the table
+---@field warn fun(place: table, text: string)  for what only a search of the text suggests
 ---@field where fun(place: any): string  "file:line"
 ---@field copy fun(fields: table): table  a copy that has the same line
----@field removes fun(name: string): boolean  the file has `NAME = false`, and not only `NAME = CONDITION and …`
+---@field removes fun(name: string): boolean  the file has `NAME = false`, and no `NAME = CONDITION and …`
 
 ---@class MergedPolicy
 ---@field spec table  its `resources` has one entry for each policy, the base first
@@ -56,10 +57,6 @@ function policy_merge.get(value)
 end
 
 -- A function may read a setting long after loading, so only the text can tell whether a policy uses it.
-local function strip_comments(text)
-    return (text:gsub("%-%-[%s-][^\n]*", ""))
-end
-
 local function mentions(text, owner, name)
     local by_name = "%f[%w_]" .. owner .. "%." .. name:gsub("%W", "%%%0") .. "%f[^%w_]"
     local by_index = "%f[%w_]" .. owner .. "%["
@@ -68,8 +65,14 @@ local function mentions(text, owner, name)
 end
 
 local function reads_setting(text, name)
-    text = strip_comments(text)
     return mentions(text, "set", name) or mentions(text, "param", name)
+end
+
+local function is_always_false(text, name)
+    local assignment = "%f[%w_]" .. name:gsub("%W", "%%%0") .. "%s*=%s*"
+    local _, all = text:gsub(assignment .. "[^=]", "")
+    local _, false_ones = text:gsub(assignment .. "false", "")
+    return all > 0 and false_ones == all
 end
 
 local function check_keys(core, spec)
@@ -128,7 +131,7 @@ end
 local function keeps(new, old, text)
     if type(new) ~= "function" then
         return new == old
-    elseif guard_text.has_own_function(new) and strip_comments(text):find "%.when%f[^%w_]" then
+    elseif guard_text.has_own_function(new) and text:find "%.when%f[^%w_]" then
         return true
     end
     return guard_text.format(new):find(guard_text.format(old), 1, true) ~= nil
@@ -203,7 +206,8 @@ function policy_merge.extend(core, spec, base_value, text)
         refuse = core.refuse,
         where = core.where,
         copy = function(fields) return core.make("policy", nil, fields) end,
-        removes = function(name) return text:find("%f[%w_]" .. name:gsub("%W", "%%%0") .. "%s*=%s*false") ~= nil end,
+        warn = function(place, why) core.warn(core.where(place), why) end,
+        removes = function(name) return is_always_false(text, name) end,
     }
     if spec.health then
         spec.health_at = locate_key(core, spec, "health", text)
@@ -231,44 +235,62 @@ function policy_merge.extend(core, spec, base_value, text)
     return value
 end
 
---- Raises an error for a setting, a node's attribute or a removal of a probe that has no effect.
----@param core table  the host's primitives
----@param merged MergedPolicy
----@param list ResourceList
----@param text string  the texts of the policy, its bases and its modules
-function policy_merge.reject_unused(core, merged, list, text)
+local function report_unused_settings(core, merged, text, is_shipped)
     for name in pairs(param) do
+        local why
+        local is_unknown = setting_values.rules[name] == nil and name ~= "fence" and not reads_setting(text, name)
         if merged.ineffective[name] then
-            setting_values.reject(name, ("the setting %s has no effect, because %s: remove it, or use set.%s there")
-                :format(name, merged.ineffective[name], name))
-        elseif setting_values.rules[name] == nil and name ~= "fence" and not reads_setting(text, name) then
-            for known in text:gmatch "param%.([%w_]+)" do -- for the suggestion in the message
-                setting_values.rules[known] = true
+            why = ("the setting %s has no effect, because %s: remove it, or use set.%s there")
+                :format(name, merged.ineffective[name], name)
+        end
+        if is_shipped and (why or is_unknown) then
+            setting_values.reject(name, why)
+        elseif why then
+            core.warn(name, why)
+        elseif is_unknown then
+            local known = tables.merge({}, setting_values.rules)
+            for other in text:gmatch "param%.([%w_]+)" do
+                known[other] = true
             end
-            setting_values.reject(name)
+            core.warn(name, ("the setting %s has no effect: the policy has no '%s'; there are: %s")
+                :format(name, name, table.concat(tables.list_keys(known), ", ")))
         end
     end
+end
+
+local function report_unused_attributes(core, text, is_shipped)
     local seen = {}
     for _, element in ipairs(core.site.attributes) do
         local name = element.attributes.name
         local key = element.attributes.node .. " " .. name
-        local why
-        if seen[key] then
-            why = "the node has it twice"
-        elseif not strip_comments(text):find("[.\"']" .. name:gsub("%W", "%%%0") .. "%f[^%w_]") then
-            why = "the policy never reads node.attributes." .. name
-        end
-        if why then
-            error(("%s: <attribute name=%q> has no effect, because %s: remove it"):format(element.where, name, why), 0)
+        local is_unread = not text:find("[.\"']" .. name:gsub("%W", "%%%0") .. "%f[^%w_]")
+        local cause = seen[key] and "the node has it twice" or "the policy never reads node.attributes." .. name
+        local why = ("<attribute name=%q> has no effect, because %s: remove it"):format(name, cause)
+        if seen[key] or (is_unread and is_shipped) then
+            error(element.where .. ": " .. why, 0)
+        elseif is_unread then
+            core.warn(element.where, why)
         end
         seen[key] = true
     end
+end
+
+--- Reports each setting, attribute of a node and removal of a probe that has no effect. The search of an
+--- administrator's text may be wrong, so it only warns.
+---@param core table  the host's primitives
+---@param merged MergedPolicy
+---@param list ResourceList
+---@param text string  the texts of the policy, its bases and its modules
+---@param is_shipped? boolean  all of them are shipped: raise an error
+function policy_merge.report_unused(core, merged, list, text, is_shipped)
+    report_unused_settings(core, merged, text, is_shipped)
+    report_unused_attributes(core, text, is_shipped)
     for name, place in pairs(merged.removals) do
         if list.probes[name] then
-            core.refuse(place, ("%s = false has no effect here: write it in `%s`")
+            core.warn(core.where(place), ("%s = false has no effect here: write it in `%s`")
                 :format(name, tables.contains(list.required, name) and "requires" or "probes"))
         elseif not list.resource_probes[name] then
-            core.refuse(place, ("false can't remove the probe '%s'; there are: %s")
+            core.warn(core.where(place), ("false can't remove the probe '%s'; there are: %s")
                 :format(name, table.concat(tables.list_keys(list.probes), ", ")))
         end
     end

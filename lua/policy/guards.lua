@@ -200,6 +200,14 @@ local function join_reasons(first, second)
     return first or second
 end
 
+-- Returns the shorter of two times, of which each may be nil.
+local function earlier(a, b)
+    if a and b then
+        return math.min(a, b)
+    end
+    return a or b
+end
+
 --- Returns a guard that is true if all guards are. Its reason is the first guard's, or those of all false guards.
 ---@param ... Guard
 ---@return Guard
@@ -207,12 +215,13 @@ function guards.all(...)
     local list = validate_guards(...)
     return function(node, group)
         local all_hold = true
-        local first_reason, objections
+        local first_reason, objections, first_end
         local longest_wait = 0 -- nil if a false guard does not change with time alone
         for i = 1, #list do
             local holds, why, s = check_results(list[i], list[i](node, group))
             if holds then
                 first_reason = first_reason or why
+                first_end = earlier(first_end, s)
             else
                 all_hold = false
                 objections = join_reasons(objections, why)
@@ -224,7 +233,7 @@ function guards.all(...)
             end
         end
         if all_hold then
-            return true, first_reason
+            return true, first_reason, first_end
         end
         return false, objections, longest_wait
     end
@@ -243,13 +252,11 @@ function guards.any(...)
                 yes[#yes + 1] = why or "the guard returned true"
             else
                 no[#no + 1] = why
-                if s then
-                    again = math.min(s, again or s)
-                end
             end
+            again = earlier(again, s)
         end
         if #yes > 0 then
-            return true, table.concat(yes, "; ")
+            return true, table.concat(yes, "; "), again
         end
         return false, table.concat(no, "; "), again
     end

@@ -38,7 +38,7 @@ function conditions.merge(source, inherited, owner)
             conditions.check_guard(source, owner, "only_if", guard)
             guard_text.is_own_condition[guard] = guard_text.get_call(guard).name == nil
         elseif is_named and not merged[name] and source.removes(name) then
-            source.refuse(owner, ("this only_if inherits no '%s'; there are: %s")
+            source.warn(owner, ("this only_if inherits no '%s'; there are: %s")
                 :format(name, table.concat(tables.list_keys(merged), ", ")))
         end
         if is_named and guard then

@@ -25,8 +25,10 @@
 ---@field last "ok"|"failed"|"unknown"  the latest result, before `rise` and `fall` are applied
 ---@field run integer      the number of consecutive results equal to `last`
 ---@field latency number   the duration of the latest run, in seconds
----@field value number     the measured value. clock: the offset in seconds; smtp and http: the code of a refusal,
----   otherwise 0; imap and pop3: 421 if the greeting is a refusal; exec and share: an exit code above 1
+---@field value number     the last measured value. clock: the offset in seconds; smtp and http: the code of a refusal,
+---   otherwise 0; imap and pop3: 421 if the greeting is a refusal; exec and share: an exit code above 1; custom:
+---   NaN before the first measurement
+---@field value_for number seconds since `value` was measured; math.huge: never
 ---@field detail string    a description of the latest result
 ---@field since_for number seconds since `status` last changed
 ---@field seen_for number  seconds since the latest result
@@ -53,6 +55,7 @@
 ---@field running boolean?   the last status check found a resource running; nil: unknown
 ---@field status_why string  the detail of the last status check
 ---@field silent boolean?    neither the server's login nor a service of any group answers; nil: not decided yet
+---@field shutting_down boolean  the node has stopped the resources by itself, for a shutdown or reboot
 ---@field witnessed_for number?  seconds for which the active node has been silent, if its service answers another node
 ---@field clear boolean      the node is confirmed stopped or fenced, and nothing was started on it since
 ---@field requested_move "failover"|"failback"|nil  an external alarm, or its all-clear, requests a move to this node;
@@ -98,6 +101,9 @@ function Node:condition_of(name) end
 ---@field paused boolean
 ---@field stopped boolean  an operator has stopped the group; `paused` is then false
 ---@field moves number[]      age in seconds of the last 32 unplanned moves; a restart of batond drops those older than a day
+---@field planned_moves number[]  age in seconds of the last 32 failbacks and other planned moves, oldest first
+---@field kept table<string, number|boolean|string>  up to 32 values that the policy's functions may set. They survive a
+---   reload, a restart and a handover. A string has at most 100 bytes
 ---@field floating string?    the first floating address, such as "10.9.0.100/24"
 ---@field interface string?   the network interface for the first floating address
 ---@field addresses Address[]  all floating addresses

@@ -89,6 +89,12 @@ function assume.attempt(node, remediation, seconds) end
 ---@package
 function assume.failover(seconds) end
 
+--- Assumes a planned move `seconds` ago. List the oldest first.
+---@param seconds Duration
+---@return ScenarioAction
+---@package
+function assume.planned_move(seconds) end
+
 --- Assumes that an operator has forced the service onto this unhealthy node.
 ---@param node string
 ---@return ScenarioAction
@@ -114,6 +120,19 @@ function fail_probe(node, name) end
 ---@param name string  the probe's name
 ---@return ScenarioAction
 function pass_probe(node, name) end
+
+--- Makes a probe measure this value on a node, from now on. Otherwise it measures 0.
+---@param node string
+---@param name string  the probe's name
+---@param value number  0/0: it measures nothing
+---@return ScenarioAction
+function probe_value(node, name, value) end
+
+--- Sets a value of `group.kept`.
+---@param name string
+---@param value number|boolean|string
+---@return ScenarioAction
+function keep(name, value) end
 
 --- Makes a readiness check fail on a node, from now on. All other checks pass.
 ---@param node string
@@ -595,6 +614,12 @@ function fail_hook(name, output) end
 ---@param name string
 ---@return ScenarioAction
 function pass_hook(name) end
+
+--- Makes the hooks of an event take this long, from now on. Their deadline is not simulated.
+---@param event string
+---@param seconds Duration
+---@return ScenarioAction
+function slow_hook(event, seconds) end
 
 --- Makes a before-move hook refuse planned moves.
 ---@return ScenarioAction

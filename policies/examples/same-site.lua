@@ -9,5 +9,6 @@ return policy {
     transitions = { -- A new transition is tried before the default's.
         nearby = { from = "Standby", to = "FailingOver",
                    when = default.transitions.failover.when, only_if = same_site },
+        failback = { only_if = same_site }, -- Otherwise a preferred node of another site would take over at once.
     },
 }

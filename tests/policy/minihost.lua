@@ -193,6 +193,7 @@ function minihost.new(options)
             end,
             make = function(_, _, fields) return env.require "tables".merge({}, fields) end,
             refuse = function(_, text) error(text, 0) end,
+            warn = function() end, set_code = function() end,
             keep_caller = function(f) return f end,
             raise_here = error, where = tostring, lacks_return = function() return false end,
         }

@@ -167,7 +167,7 @@ static json_t *draw_page(const struct run_summary *summary)
 static bool has_probe_answer(const struct scenario *scenario)
 {
     for (int i = 0; i < scenario->n_stubs; i++) {
-        if (scenario->stub[i].kind != SIM_STUB_HOOK) {
+        if (scenario->stub[i].kind < SIM_STUB_HOOK || scenario->stub[i].kind == SIM_STUB_CHECK) {
             return true;
         }
     }
@@ -248,5 +248,32 @@ json_t *dry_run_play(struct dry_run *dry_run, struct baton_error *error)
         advise(dry_run->simulation, &play, error);
     }
     play_fini(&play);
+    return report;
+}
+
+json_t *dry_run_play_script(struct simulation *simulation, const char *text)
+{
+    struct run_setup setup = {.seed = 1};
+    struct baton_error error = {0};
+    struct scenario *scenario = NULL;
+    struct run *run = NULL;
+    json_t *report = NULL;
+    enum baton_err err =
+        simulation_read_scenario(simulation, FILE_NAME, text, strlen(text), &scenario, &error);
+
+    simulation_fill_setup(simulation, &setup);
+    setup.scenario = scenario;
+    if (err == BATON_OK && run_new(&setup, &run, &error) == BATON_OK) {
+        struct run_summary summary;
+
+        err = run_scenario(run, &error);
+        strip_location(&error);
+        run_summary_init(&summary, run, err, &error);
+        report = report_to_json(&summary);
+        json_object_set_new(report, "scenario", json_string(text));
+        run_summary_fini(&summary);
+    }
+    run_free(run);
+    scenario_free(scenario);
     return report;
 }

@@ -34,7 +34,11 @@ bool dry_run_is_event(const char *word);
 const char *dry_run_event_name(int index);
 
 /* Plays the common failures on a healthy group. Returns a list of the schema Failure of
- * openapi.json, or NULL. */
-json_t *dry_run_failures(struct simulation *simulation, struct baton_error *error);
+ * openapi.json, or NULL. The array `story`, unless NULL, receives the lines of all runs. */
+json_t *dry_run_failures(struct simulation *simulation, json_t *story, struct baton_error *error);
+/* Plays a scenario that has no past, unlike a dry run. Returns its report, or NULL. */
+json_t *dry_run_play_script(struct simulation *simulation, const char *text);
+/* Adds the result of one run to such a row and to `story`, and releases the run's `report`. */
+void dry_run_fill_row(json_t *row, json_t *report, json_t *story);
 
 #endif

@@ -79,7 +79,18 @@ static const struct {
     {"controller dies", kill_controller, NULL},
 };
 
-json_t *dry_run_failures(struct simulation *simulation, struct baton_error *error)
+void dry_run_fill_row(json_t *row, json_t *report, json_t *story)
+{
+    json_object_update(row, json_object_get(report, "outcome"));
+    json_object_set(row, "warning", json_object_get(report, "warning"));
+    if (json_object_set(row, "why", json_object_get(report, "why")) == 0) {
+        json_object_set(row, "scenario", json_object_get(report, "scenario"));
+    }
+    json_array_extend(story, json_object_get(report, "story"));
+    json_decref(report);
+}
+
+json_t *dry_run_failures(struct simulation *simulation, json_t *story, struct baton_error *error)
 {
     struct dry_run dry_run = {.simulation = simulation, .seed = 1};
     json_t *rows = json_array();
@@ -103,12 +114,7 @@ json_t *dry_run_failures(struct simulation *simulation, struct baton_error *erro
             json_decref(rows);
             return NULL;
         }
-        json_object_update(row, json_object_get(report, "outcome"));
-        json_object_set(row, "warning", json_object_get(report, "warning"));
-        if (json_object_set(row, "why", json_object_get(report, "why")) == 0) {
-            json_object_set(row, "scenario", json_object_get(report, "scenario"));
-        }
-        json_decref(report);
+        dry_run_fill_row(row, report, story);
     }
     return rows;
 }

@@ -5,6 +5,7 @@
 #include "check/report/report.h"
 #include "internal.h"
 
+#include <math.h>
 #include <stdarg.h>
 #include <string.h>
 #include <time.h>
@@ -120,6 +121,57 @@ static void write_durations(const struct scene *scene, enum group_step_kind kind
             add_note(scene->assumptions, "%s takes 0.1 s (never measured)", step);
         }
     }
+}
+
+/* ---- Measured and kept values ---- */
+
+static void write_probe_values(const struct scene *scene, int node)
+{
+    const struct group *g = scene->group;
+    const struct policy_table *table = policy_definition(controller_policy(scene->dry_run->live));
+    char form[48];
+
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        const struct group_health *health = &g->node[node].health.probe[i];
+        const char *name = g->rules.probe[i].name;
+
+        if (!table->probe[i].scripted || !g->rules.probe[i].custom || health->resting) {
+            continue;
+        }
+        if (health->measured_ms == 0 || !isfinite(health->value)) {
+            write_call(scene, "probe_value", node, "$, 0/0", name, 0);
+        } else {
+            snprintf(form, sizeof form, "$, %.15g", health->value);
+            write_call(scene, "probe_value", node, form, name, 0);
+            add_note(scene->start, "%s is %.10g on %s", name, health->value, g->node[node].name);
+        }
+    }
+}
+
+static void write_kept_values(const struct scene *scene)
+{
+    json_t *values = policy_read_kept(controller_policy(scene->dry_run->live)), *value;
+    const char *name;
+
+    json_object_foreach(values, name, value)
+    {
+        char text[GROUP_TEXT_MAX] = "";
+
+        json_dumpb(value, text, sizeof text - 1, JSON_ENCODE_ANY | JSON_REAL_PRECISION(15));
+        fprintf(scene->out, "    at(%s, keep(", TIME(scene->at_ms));
+        words_write_string(scene->out, name);
+        fputs(", ", scene->out);
+        if (json_is_string(value)) {
+            words_write_string(scene->out, json_string_value(value));
+        } else {
+            fputs(text, scene->out);
+        }
+        fputs(")),\n", scene->out);
+        if (scene->at_ms == scene->dry_run->present_ms) {
+            add_note(scene->start, "kept.%s is %s", name, text);
+        }
+    }
+    json_decref(values);
 }
 
 /* ---- Commands and faults ---- */
@@ -267,7 +319,11 @@ static void write_live_group(struct scene *scene)
     write_durations(scene, GROUP_STEP_STOP);
     write_durations(scene, GROUP_STEP_START);
     write_failed_actions(scene);
+    for (int i = 0; i < g->n_nodes; i++) {
+        write_probe_values(scene, i);
+    }
     scene->at_ms = commands_ms;
+    write_kept_values(scene);
     for (int i = 0; i < g->n_nodes; i++) {
         write_maintenance(scene, i);
     }
@@ -285,6 +341,11 @@ static void write_live_group(struct scene *scene)
     scene->at_ms = scene->dry_run->present_ms;
     for (int i = 0; i < g->n_nodes; i++) {
         write_node_past(scene, i);
+    }
+    write_kept_values(scene); /* again, since the policy may have changed them */
+    for (int i = 0; i < g->n_planned; i++) {
+        write_call(
+            scene, "assume.planned_move", GROUP_NOBODY, "#", "", g->now_ms - g->planned_ms[i]);
     }
     for (int i = 0; i < g->n_moves; i++) {
         write_call(scene, "assume.failover", GROUP_NOBODY, "#", "", g->now_ms - g->move_ms[i]);

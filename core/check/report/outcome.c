@@ -212,6 +212,7 @@ static void describe_prospect(struct outcome *outcome)
     } else if (g->owner >= 0 && g->node[g->owner].status.running == GROUP_UNSURE) {
         text_append(&outcome->text, " Baton gets no status from it.");
     } else if (g->owner >= 0 && g->node[g->owner].health.ok == GROUP_NO) {
+        text_append(&brief, ", but is unhealthy");
         text_append(&outcome->text, " It is unhealthy.");
     } else if (!has_ready_standby(outcome)) {
         text_append(&outcome->text, " No standby is ready.");
@@ -232,6 +233,10 @@ static void describe_served(struct outcome *outcome)
         snprintf(
             outcome->brief, sizeof outcome->brief, "%s takes over%s", outcome->successor,
             outcome->successor != outcome->serves ? ", and the service moves again" : "");
+    } else if (outcome->has_acted && outcome->n_outages == 0) {
+        snprintf(
+            outcome->brief, sizeof outcome->brief, "%s keeps serving during a repair",
+            outcome->serves);
     } else {
         snprintf(
             outcome->brief, sizeof outcome->brief, "%s %s", outcome->serves,

@@ -3,11 +3,13 @@
 #include "report.h"
 
 #include "base/embed.h"
+#include "base/text_json.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define ROWS_MAX 20000 /* rows per timeline; the page notes if more were omitted */
+#define STORY_MAX 40    /* lines below the chart */
+#define ROWS_MAX  20000 /* rows per timeline; the page notes if more were omitted */
 
 /* The style sheet is a separate file, so that editors treat it as CSS. */
 EMBED_TEXT(report_html_style, BATON_REPORT_CSS);
@@ -255,15 +257,42 @@ static void write_timeline_row(
     xml_writer_close(out);
 }
 
-static void write_timeline_table(xmlTextWriter *out, const struct run_summary *summary, bool open)
+/* Writes the few lines that a terminal shows. */
+static void write_story(xmlTextWriter *out, const struct run_summary *summary)
+{
+    static const char *const headings[] = {"#time", "node", "what happens", NULL};
+    json_t *story = story_tell(summary);
+    size_t count = json_array_size(story);
+    char time[48];
+
+    open_table(out, "timeline story", headings);
+    for (size_t i = 0; i < count && i < STORY_MAX; i++) {
+        const json_t *line = json_array_get(story, i);
+
+        xml_writer_open(out, "tr", json_text_at(line, "kind"));
+        report_format_time(json_int_at(line, "at_ms"), summary->end_ms, time, sizeof time);
+        xml_writer_add_element(out, "td", "number", "%s", time + strspn(time, " "));
+        xml_writer_add_element(out, "td", NULL, "%s", json_text_at(line, "node"));
+        xml_writer_open(out, "td", "what");
+        xml_writer_add_text(out, "%s", json_text_at(line, "text"));
+        xml_writer_add_element(out, "span", "effect", "  %s", json_text_at(line, "policy_line"));
+        xml_writer_close(out);
+        xml_writer_close(out);
+    }
+    close_table(out);
+    if (count > STORY_MAX) {
+        xml_writer_add_element(
+            out, "p", "about", "… and %zu more, which the timeline has", count - STORY_MAX);
+    }
+    json_decref(story);
+}
+
+static void write_timeline_table(xmlTextWriter *out, const struct run_summary *summary)
 {
     static const char *const headings[] = {"#time", "node", "what", "", NULL};
     int rows = summary->n_entries < ROWS_MAX ? summary->n_entries : ROWS_MAX, i;
 
     xml_writer_open(out, "details", NULL);
-    if (open) {
-        xml_writer_set_attribute(out, "open", "open");
-    }
     xml_writer_add_element(out, "summary", NULL, "The timeline, %d lines", summary->n_entries);
     open_table(out, "timeline", headings);
     for (i = 0; i < rows; i++) {
@@ -319,8 +348,11 @@ static void write_scenario_section(struct report_html *html, const struct run_su
     write_scenario_heading(out, summary, html->alone);
     report_draw_timeline(out, summary);
     write_legend(out, summary);
+    if (html->alone || !summary->passed) {
+        write_story(out, summary);
+    }
     write_expectations(out, summary);
-    write_timeline_table(out, summary, html->alone || !summary->passed);
+    write_timeline_table(out, summary);
     xml_writer_close(out);
 }
 

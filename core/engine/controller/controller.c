@@ -141,7 +141,13 @@ static enum baton_err process_event(
 
 static void journal_start_record(struct controller *c, int64_t now_ms)
 {
-    if (c->start_record.changed) {
+    bool are_values_due = c->start_record.has_new_values && now_ms >= c->values_due_ms;
+
+    if (are_values_due) {
+        c->start_record.has_new_values = false;
+        c->values_due_ms = now_ms + CONTROLLER_KEPT_MS;
+    }
+    if (c->start_record.changed || are_values_due) {
         struct group_event event = controller_make_event(c, GROUP_EV_START_RECORD);
 
         event.now_ms = now_ms;
@@ -412,6 +418,12 @@ void controller_assume(struct controller *controller, const struct group_assumpt
 {
     group_assume(controller->group, assumption);
     controller->held = false;
+}
+
+enum baton_err controller_keep(
+    struct controller *controller, const char *name, json_t *value, struct baton_error *error)
+{
+    return policy_keep(controller->policy, name, value, error);
 }
 
 enum baton_err controller_reload_policy(

@@ -198,6 +198,10 @@ struct controller_observation {
 void controller_report_probe(
     struct controller *controller, const struct controller_observation *observation);
 
+/* Sets a value of `group.kept` for a simulation; see policy_keep. */
+enum baton_err controller_keep(
+    struct controller *controller, const char *name, json_t *value, struct baton_error *error);
+
 const struct group *controller_group(const struct controller *controller);
 const struct policy *controller_policy(const struct controller *controller);
 

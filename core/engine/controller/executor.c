@@ -98,11 +98,44 @@ static void fail_step(struct controller *c, const char *detail)
     c->n_pending++;
 }
 
+static void on_stop_announced(void *arg, uint64_t request, const struct world_result *result)
+{
+    struct controller *c = arg;
+    struct group_event event = controller_make_event(c, GROUP_EV_TICK);
+
+    (void)request;
+    if (result->outcome != WORLD_OK) {
+        controller_log(
+            c, WORLD_WARNING, c->group->owner, "hook", "before-stop hooks: %s", result->detail);
+    }
+    c->step.request = 0;
+    c->step.queued_seq = 0;
+    controller_handle_event(c, &event, NULL);
+}
+
+/* Queues the step behind the `before-stop` hooks, if it is the first of its operation to end the
+ * service. Returns true in that case. The group then checks the step's conditions again. */
+static bool announce_stop(struct controller *c, const struct group_effect *effect)
+{
+    int64_t operation_ms = c->group->operation.began_ms;
+
+    if (c->step.announced_ms == operation_ms || !group_step_ends_service(c->group)) {
+        return false;
+    }
+    c->step.announced_ms = operation_ms;
+    c->step.queued_seq = effect->u.run.ref.seq;
+    c->step.request = hook_queue_run_now(c, "before-stop", c->group->owner, on_stop_announced, c);
+    return true;
+}
+
 static void begin_step(struct controller *c, const struct group_effect *effect)
 {
     struct running_step *step = &c->step;
 
     assert(!step->busy);
+    if (announce_stop(c, effect)) {
+        return;
+    }
     step->busy = membership_admit_step(c, effect);
     step->ref = effect->u.run.ref;
     step->kind = effect->u.run.kind;
@@ -148,9 +181,8 @@ void executor_run_step(struct controller *c, const struct group_effect *effect)
         return;
     }
     if (step->kind == GROUP_STEP_ASK) {
-        step->request = hook_queue_run_veto(
-            c, &c->group->move, effect->u.run.deadline_ms - world_now_ms(c->world), on_request_done,
-            step);
+        step->request =
+            hook_queue_run_now(c, "before-move", c->group->move.target, on_request_done, step);
         return;
     }
     step->task = policy_start_task(

@@ -69,6 +69,7 @@ static uint64_t start_hooks(
         {"EVENT", call->event},
         {"GROUP", c->group->name},
         {"NODE", node_name(c->group, record->node)},
+        {"ADDRESS", record->node >= 0 ? policy_site(c->policy)->node[record->node].address : ""},
         {"ACTIVE_NODE", node_name(c->group, call->owner)},
         {"OLD_NODE", node_name(c->group, call->old_node)},
         {"NEW_NODE", node_name(c->group, call->new_node)},
@@ -95,17 +96,18 @@ static uint64_t start_hooks(
     return started;
 }
 
-uint64_t hook_queue_run_veto(
-    struct controller *c, const struct group_move *move, int64_t timeout_ms, world_done_fn *done,
-    void *arg)
+uint64_t hook_queue_run_now(
+    struct controller *c, const char *event, int node, world_done_fn *done, void *arg)
 {
+    const struct group_move *move = &c->group->move;
     struct hook_call call = make_call(
-        c, "before-move",
+        c, event,
         &(struct group_record){
             .kind = GROUP_REC_MOVE_BEGIN, .node = move->target, .move_kind = (int)move->kind});
 
+    call.record.node = node;
     snprintf(call.record.text, sizeof call.record.text, "%s", move->why);
-    return start_hooks(c, &call, timeout_ms, done, arg);
+    return start_hooks(c, &call, GROUP_HOOKS_MS, done, arg);
 }
 
 static void run_next_hooks(struct controller *c)

@@ -35,6 +35,7 @@
 #define CONTROLLER_URGENT_MS        2     /* interval between rapid repeats of a probe */
 #define CONTROLLER_HEARTBEAT_SAMPLE 10    /* one in this many good heartbeats is reported */
 #define CONTROLLER_SAMPLE_MS        10000 /* journal interval for unchanged probe results */
+#define CONTROLLER_KEPT_MS          5000  /* minimum interval between writes of kept values */
 #define CONTROLLER_STALL_MS         2000  /* a timer this late means that the process stalled */
 #define CONTROLLER_STATUS_CHECK     (-1)  /* probe index that stands for the status check */
 
@@ -85,8 +86,9 @@ struct running_step {
     uint64_t request;
     struct policy_task *task;
     struct server_turn turn;
-    int64_t queued_seq;  /* ref.seq while the step waits for its turn; otherwise 0 */
-    const char *failure; /* the step fails with this text, as it just has for another group */
+    int64_t queued_seq;   /* ref.seq while the step waits for its turn or for hooks; otherwise 0 */
+    int64_t announced_ms; /* start of the last operation that has run the `before-stop` hooks */
+    const char *failure;  /* the step fails with this text, as it just has for another group */
 };
 
 /* Callback argument of journal writes. It outlives a controller that is freed while writes are
@@ -249,6 +251,7 @@ struct controller {
     struct running_step step;
     struct record_queue journal_queue;
     struct policy_start_record start_record;
+    int64_t values_due_ms; /* earliest time of the next journal write for `group.kept` */
     struct hook_queue hook_queue;
     struct availability availability;
     bool stepping;                                      /* the group is processing an event */
@@ -424,10 +427,9 @@ void availability_get_nodes(
 
 /* Queues the hooks of a notice, and lets the queue go on at the end of a veto step. */
 void hook_queue_handle_record(struct controller *c, const struct group_record *record);
-/* Starts the `before-move` hooks, which can veto a planned move. Returns the request id. */
-uint64_t hook_queue_run_veto(
-    struct controller *c, const struct group_move *move, int64_t timeout_ms, world_done_fn *done,
-    void *arg);
+/* Starts hooks that the current move waits for, past the queue. Returns the request id. */
+uint64_t hook_queue_run_now(
+    struct controller *c, const char *event, int node, world_done_fn *done, void *arg);
 void hook_queue_stop(struct controller *c);
 
 /* housekeeping.c. A node has at most one such task; a start does nothing while that runs. */

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "internal.h"
 
+#include <math.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -94,7 +95,8 @@ static void report_probe(
     enum group_outcome stubbed = world_probe_stub(c->world, slot->node, rules->name);
     int warning_code = policy_definition(c->policy)->probe[slot->probe].warning_code;
 
-    if (warning_code != 0 && (int)value == warning_code) {
+    world_value_stub(c->world, slot->node, rules->name, &observation.value);
+    if (warning_code != 0 && value == warning_code) {
         observation.outcome = GROUP_OK;
         observation.warning = true;
     }
@@ -103,7 +105,7 @@ static void report_probe(
         observation.detail = "as the scenario says";
     }
     tripwire_update(slot, outcome);
-    if (outcome == GROUP_OK) {
+    if (outcome == GROUP_OK && isfinite(value)) {
         quiet_track_value(slot, value);
     }
     if (is_first_failure && rules->role == GROUP_ROLE_HEARTBEAT) {
@@ -127,6 +129,15 @@ static enum group_outcome probe_outcome(
     }
     return g->node[slot->node].health.probe[slot->probe].status == GROUP_FAIL ? GROUP_FAIL
                                                                               : GROUP_OK;
+}
+
+/* Returns what a probe has measured, or NAN. The value of Baton's own probes is mostly the code of
+ * a failure, which must not outlive it. */
+static double probe_value(const struct schedule_slot *slot, const struct policy_result *result)
+{
+    bool measures = group_probe_measures(&slot->controller->group->rules.probe[slot->probe]);
+
+    return measures && result->lacks_value ? NAN : result->value;
 }
 
 static void end_run(struct schedule_slot *slot)
@@ -165,7 +176,8 @@ static void on_task_done(void *arg, const struct policy_result *result)
         observation_report_status(slot, result);
     } else {
         report_probe(
-            slot, probe_outcome(slot, result), result->latency_us, result->value, result->detail);
+            slot, probe_outcome(slot, result), result->latency_us, probe_value(slot, result),
+            result->detail);
     }
 }
 
@@ -240,6 +252,7 @@ static void on_request_done(void *arg, uint64_t request, const struct world_resu
         .outcome = (enum group_outcome)result->outcome,
         .latency_us = result->latency_us,
         .value = has_code ? result->code : 0,
+        .lacks_value = result->outcome == WORLD_UNKNOWN,
         .detail = result->detail,
     };
 

@@ -93,7 +93,7 @@ struct group_event {
             int node, probe;
             enum group_outcome outcome;
             int64_t latency_us;
-            double value;
+            double value; /* NAN: the probe has measured nothing */
             const char *detail;
             bool warning;
         } observed;

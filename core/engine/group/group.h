@@ -55,6 +55,9 @@ int64_t group_backoff_ms(int64_t first_ms, int factor, int tries, int64_t most_m
 /* Records which of the group's work waits in a queue. The next event acts on it. */
 void group_record_queue(struct group *group, struct group_queue queue);
 
+/* Returns true if the current step stops or restarts the owner's service. */
+bool group_step_ends_service(const struct group *group);
+
 /* Processes `event`, and appends the resulting effects to `*effects`, which the caller empties.
  * Returns BATON_REFUSED with the reason if a proposal or command can't be executed now. In that
  * case only the group's time advances, which may still produce effects. */
@@ -75,6 +78,7 @@ struct group_assumption {
         GROUP_ASSUME_FAILOVER,  /* the group has failed over; the oldest must come first */
         GROUP_ASSUME_FORCED,    /* an operator has forced the service onto the unhealthy node */
         GROUP_ASSUME_UNREPAIRED,
+        GROUP_ASSUME_PLANNED, /* there was a planned move; the oldest must come first */
     } kind;
     int node, remediation;
     int64_t at_ms; /* by the group's clock; may be negative */

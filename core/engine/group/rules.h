@@ -20,6 +20,7 @@
 #define GROUP_MOVES_MAX       32
 #define GROUP_EFFECTS_MAX     128
 #define GROUP_DAY_MS          (24 * 3600 * INT64_C(1000))
+#define GROUP_HOOKS_MS        GROUP_DAY_MS /* of awaited hooks; <hooks deadline> limits each one */
 #define GROUP_NOBODY          (-1)
 #define GROUP_NEVER_MS        INT64_MAX
 #define GROUP_ALERTS_MAX      1024                        /* maximum number of open alarms */
@@ -72,9 +73,16 @@ struct group_probe_rules {
     bool own;           /* the probe tests the service; a failure means that it is down */
     bool needed;        /* a requirement: the service can't be started while the probe fails */
     bool custom;        /* not built in: its port, URL, command or function may be mistyped */
+    bool only_warns;    /* the probe has no bearing on the health */
     bool seldom;        /* the probe runs so rarely that no decision waits for it */
     enum group_probe_on on;
 };
+
+/* Returns true if the probe keeps its last value while it can measure none. */
+static inline bool group_probe_measures(const struct group_probe_rules *rules)
+{
+    return rules->role == GROUP_ROLE_NONE || rules->role == GROUP_ROLE_CLOCK;
+}
 
 struct group_action_rules {
     char name[GROUP_NAME_MAX];
@@ -249,6 +257,8 @@ struct group_memory {
     struct group_failure failure[GROUP_NODES_MAX]; /* of the unrepaired nodes */
     int n_moves;
     int64_t move_wall_ms[GROUP_MOVES_MAX]; /* times of unplanned failovers, oldest first */
+    int n_planned;
+    int64_t planned_wall_ms[GROUP_MOVES_MAX]; /* the same for planned moves */
     struct group_drills drills;
     char maintenance[GROUP_NODES_MAX][GROUP_TEXT_MAX]; /* who began each maintenance, and why */
     bool leaving[GROUP_NODES_MAX];                     /* maintenance is requested, not begun */

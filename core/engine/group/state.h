@@ -22,7 +22,8 @@ struct group_health {          /* state of one probe on one node */
     int64_t seen_ms;           /* time of the probe's last result; 0 before the first */
     int64_t passed_ms;         /* when the probe last passed; 0: never */
     int64_t latency_us;        /* duration of the probe's most recent run */
-    double value;              /* measured value, such as a clock offset, if the probe has one */
+    double value;              /* the last measured value, such as a clock offset */
+    int64_t measured_ms;       /* time of `value`; 0: the probe has measured nothing yet */
     char detail[GROUP_TEXT_MAX / 2];
 };
 
@@ -429,6 +430,8 @@ struct group {
     int64_t move_id, seq, recorded_seq;
     int n_moves;
     int64_t move_ms[GROUP_MOVES_MAX]; /* times of recent unplanned failovers */
+    int n_planned;
+    int64_t planned_ms[GROUP_MOVES_MAX]; /* the same for planned moves; only policies read them */
 
     struct group_alerts alerts;
     int home;              /* the node that was last Active; a failed start does not count */

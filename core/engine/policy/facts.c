@@ -26,6 +26,7 @@ enum fact {
     F_STATUS_WHY,
     F_CLEAR,
     F_SILENT,
+    F_SHUTTING_DOWN,
     F_WITNESSED_FOR,
     F_REQUESTED_MOVE,
     F_REQUEST_REASON,
@@ -47,6 +48,8 @@ enum fact {
     F_PAUSED,
     F_STOPPED,
     F_MOVES,
+    F_PLANNED_MOVES,
+    F_KEPT,
     F_HOME,
     F_DOWN_FOR,
     F_ATTRIBUTES,
@@ -57,6 +60,7 @@ enum fact {
     F_STATUS,
     F_LATENCY,
     F_VALUE,
+    F_VALUE_FOR,
     F_DETAIL,
     F_RUN,
     F_SINCE_FOR,
@@ -91,6 +95,7 @@ static const struct field node_fields[] = {
     {"status_why", F_STATUS_WHY, READ_STATUS_WHY},
     {"clear", F_CLEAR, READ_CLEAR},
     {"silent", F_SILENT, READ_SILENT},
+    {"shutting_down", F_SHUTTING_DOWN, READ_SHUTTING_DOWN},
     {"witnessed_for", F_WITNESSED_FOR, READ_WITNESSED_AGE},
     {"requested_move", F_REQUESTED_MOVE, READ_REQUESTED_MOVE},
     {"request_reason", F_REQUEST_REASON, READ_REQUESTED_MOVE},
@@ -117,6 +122,8 @@ static const struct field group_fields[] = {
     {"paused", F_PAUSED, READ_WANTED},
     {"stopped", F_STOPPED, READ_WANTED},
     {"moves", F_MOVES, READ_MOVES},
+    {"planned_moves", F_PLANNED_MOVES, READ_PLANNED_MOVES},
+    {"kept", F_KEPT, READ_CONSTANT},
     {"last_active", F_HOME, READ_HOME},
     {"down_for", F_DOWN_FOR, READ_DOWN_AGE},
     {0},
@@ -130,6 +137,7 @@ static const struct field probe_fields[] = {
     {"status", F_STATUS, READ_STATUS},
     {"latency", F_LATENCY, READ_LATENCY},
     {"value", F_VALUE, READ_VALUE},
+    {"value_for", F_VALUE_FOR, READ_SEEN_AGE},
     {"detail", F_DETAIL, READ_DETAIL},
     {"run", F_RUN, READ_RUN},
     {"since_for", F_SINCE_FOR, READ_SINCE_AGE},
@@ -188,6 +196,32 @@ static int push_has_status(lua_State *L, int node, int probe, enum group_outcome
     return 1;
 }
 
+/* Pushes the age of a probe's result; infinite if `at_ms` is 0. [-0, +1] */
+static void push_result_age(lua_State *L, const struct group *group, int64_t at_ms)
+{
+    if (at_ms == 0) {
+        lua_pushnumber(L, HUGE_VAL);
+    } else {
+        push_age_seconds(L, group, at_ms);
+    }
+}
+
+/* Pushes the probe's last value. Without one it is NaN, which fails each comparison. [-0, +1] */
+static void push_value(lua_State *L, int node, int probe)
+{
+    struct policy *policy = host_get_policy(L);
+    const struct group_health *health = &policy->group->node[node].health.probe[probe];
+    bool is_own_script =
+        policy->table.rules.probe[probe].custom && policy->table.probe[probe].scripted;
+
+    if (health->measured_ms != 0 || health->resting || !is_own_script) {
+        lua_pushnumber(L, health->value);
+        return;
+    }
+    policy->unmeasured[node] |= (uint32_t)1 << probe;
+    lua_pushnumber(L, NAN);
+}
+
 int facts_push_probe_field(lua_State *L, int node, int probe, int id)
 {
     static const char *const outcomes[] = {"unknown", "ok", "failed"};
@@ -214,7 +248,10 @@ int facts_push_probe_field(lua_State *L, int node, int probe, int id)
         lua_pushnumber(L, (lua_Number)health->latency_us / 1e6);
         return 1;
     case F_VALUE:
-        lua_pushnumber(L, health->value);
+        push_value(L, node, probe);
+        return 1;
+    case F_VALUE_FOR:
+        push_result_age(L, group, health->measured_ms);
         return 1;
     case F_DETAIL:
         lua_pushstring(L, health->detail);
@@ -226,11 +263,7 @@ int facts_push_probe_field(lua_State *L, int node, int probe, int id)
         push_age_seconds(L, group, health->since_ms);
         return 1;
     case F_SEEN_FOR:
-        if (health->seen_ms == 0) {
-            lua_pushnumber(L, HUGE_VAL);
-        } else {
-            push_age_seconds(L, group, health->seen_ms);
-        }
+        push_result_age(L, group, health->seen_ms);
         return 1;
     case F_LAST:
         lua_pushstring(L, outcomes[health->last]);
@@ -394,6 +427,9 @@ int facts_push_node_field(lua_State *L, int index, int id)
     case F_SILENT:
         push_answer(L, node->contact.silent);
         return 1;
+    case F_SHUTTING_DOWN:
+        lua_pushboolean(L, node->status.shutting_down);
+        return 1;
     case F_WITNESSED_FOR:
         push_witnessed_age(L, group, index);
         return 1;
@@ -487,6 +523,9 @@ static bool push_group_config(lua_State *L, enum fact fact)
     case F_SHARE:
         lua_pushstring(L, site->share);
         return true;
+    case F_KEPT:
+        kept_push_view(L);
+        return true;
     case F_GATEWAY:
         lua_pushstring(L, site->gateway);
         return true;
@@ -515,6 +554,15 @@ static void push_node(lua_State *L, int node)
         lua_pushnil(L);
     } else {
         lua_rawgeti(L, LUA_REGISTRYINDEX, host_get_policy(L)->node_ref[node]);
+    }
+}
+
+static void push_ages(lua_State *L, const struct group *group, const int64_t *at_ms, int count)
+{
+    lua_createtable(L, count, 0);
+    for (int i = 0; i < count; i++) {
+        push_age_seconds(L, group, at_ms[i]);
+        lua_rawseti(L, -2, i + 1);
     }
 }
 
@@ -551,12 +599,11 @@ int facts_push_group_field(lua_State *L, int id)
     case F_PAUSED:
         lua_pushboolean(L, group->wanted == GROUP_WANT_PAUSED);
         return 1;
-    case F_MOVES: /* the age in seconds of each recent unplanned move */
-        lua_createtable(L, group->n_moves, 0);
-        for (int i = 0; i < group->n_moves; i++) {
-            push_age_seconds(L, group, group->move_ms[i]);
-            lua_rawseti(L, -2, i + 1);
-        }
+    case F_MOVES:
+        push_ages(L, group, group->move_ms, group->n_moves);
+        return 1;
+    case F_PLANNED_MOVES:
+        push_ages(L, group, group->planned_ms, group->n_planned);
         return 1;
     default:
         return 0;

@@ -18,6 +18,7 @@
  *   setting.c               reports an invalid <set> at its line of the configuration
  *   lint/                   finds likely mistakes in a policy
  *   facts.c                 the fields of group, nodes and probes; view.c their Lua objects
+ *   kept.c                  the values that a policy keeps; start_record.c those of the runtime
  *   verdict.c               evaluates health, guards, and the conditions of remediations
  *   memo.c                  caches verdicts while the facts that they read are unchanged
  *
@@ -157,6 +158,7 @@ enum host_read_kind {  /* a field that a policy can read; from READ_STATUS on, a
     READ_EPOCH,
     READ_WANTED,
     READ_MOVES,
+    READ_PLANNED_MOVES,
     READ_HOME,
     READ_DOWN_AGE,
     READ_STATE,
@@ -169,6 +171,7 @@ enum host_read_kind {  /* a field that a policy can read; from READ_STATUS on, a
     READ_STATUS_WHY,
     READ_CLEAR,
     READ_SILENT,
+    READ_SHUTTING_DOWN,
     READ_WITNESSED_AGE,
     READ_CONDITIONS, /* the states and conditions of the node's resources */
     READ_REQUESTED_MOVE,
@@ -253,9 +256,18 @@ struct host_setup {
     int memos_ref; /* registry reference to the undo data that setup steps returned */
 };
 
+#define HOST_WARNINGS_MAX 32
+struct host_warning { /* a likely mistake that the loader has found in the policy's text */
+    char file[HOST_FILE_MAX], text[BATON_ERROR_TEXT_MAX];
+    int line;
+};
+
 struct policy {
     char *text; /* copy of the policy file, to explain Lua errors */
     size_t len;
+    char *code; /* the same without comments and strings */
+    int n_warnings;
+    struct host_warning *warning;
     uint64_t hint_hash;              /* hash of the last Lua error */
     char hint[BATON_ERROR_TEXT_MAX]; /* the last Lua error with its likely cause */
     lua_State *L;
@@ -269,6 +281,7 @@ struct policy {
     int table_line;  /* line of the policy file that begins `policy { … }` */
     uint64_t digest; /* hash of all loaded source files */
     struct policy_start_record *start_record;
+    char *unsaved;     /* holds the kept values while there is no start record */
     bool wrong_result; /* the last verdict or dry run has returned a value of the wrong type */
     int shutdown_node; /* with the next two: the last note of a shutdown, and when it was read */
     char shutdown_boot[GROUP_NAME_MAX];
@@ -309,6 +322,7 @@ struct policy {
     /* Per node, bit masks of the probes that the running policy function has read: `read` through
      * .ok or .failed, `read_unknown` through .unknown or .status. */
     uint32_t read[GROUP_NODES_MAX], read_unknown[GROUP_NODES_MAX];
+    uint32_t unmeasured[GROUP_NODES_MAX]; /* likewise through .value, while there was none */
     uint32_t touched; /* bit mask of the probes that were read on any node; lint.c resets it */
 
     int64_t answered_ms[GROUP_NODES_MAX], denied_ms[GROUP_NODES_MAX]; /* see group_answers */
@@ -614,6 +628,8 @@ bool resources_parse_status(lua_State *L, int index, int node, struct group_stat
 
 /* Adds the C functions that start_record.lua needs to the top Lua table. [-0, +0] MAY_THROW */
 void start_record_register_functions(lua_State *L);
+/* Pushes the object `group.kept`. [-0, +1] MAY_THROW */
+void kept_push_view(lua_State *L);
 
 /* The same for the functions of evidence.c. */
 void evidence_register_functions(lua_State *L);

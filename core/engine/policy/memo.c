@@ -36,7 +36,8 @@ static uint64_t probe_field_value(const struct group *group, const struct host_r
     case READ_LATENCY:
         return (uint64_t)health->latency_us;
     case READ_VALUE:
-        return double_to_bits(health->value);
+        return health->measured_ms != 0 ? double_to_bits(health->value)
+                                        : UINT64_MAX - health->resting;
     case READ_DETAIL:
         return text_hash(TEXT_HASH, health->detail);
     case READ_RUN:
@@ -67,6 +68,10 @@ static uint64_t field_value(const struct policy *policy, const struct host_read 
         return group->wanted;
     case READ_MOVES:
         return hash_move_times(group);
+    case READ_PLANNED_MOVES:
+        return (uint64_t)group->epoch * (GROUP_MOVES_MAX + 1) + (uint64_t)group->n_planned;
+    case READ_SHUTTING_DOWN:
+        return node->status.shutting_down;
     case READ_HOME:
         return (uint64_t)group->home;
     case READ_DOWN_AGE:
@@ -126,6 +131,7 @@ static bool is_time_dependent(const struct policy *policy, enum host_read_kind w
     }
     return what == READ_STATE_AGE || what == READ_HEALTH_AGE || what == READ_SINCE_AGE ||
            what == READ_SEEN_AGE || (what == READ_MOVES && policy->group->n_moves > 0) ||
+           (what == READ_PLANNED_MOVES && policy->group->n_planned > 0) ||
            (what == READ_DOWN_AGE && policy->group->down_since_ms != GROUP_NEVER_MS);
 }
 

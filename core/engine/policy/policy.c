@@ -139,6 +139,42 @@ static int core_lacks_return(lua_State *L)
     return 1;
 }
 
+/* Implements core.set_code(text): stores the policy file without its comments and strings. */
+static int core_set_code(lua_State *L)
+{
+    memory_replace_string(&host_get_policy(L)->code, luaL_checkstring(L, 1));
+    return 0;
+}
+
+/* Implements core.warn(where, text) for the loader. `where` is "file:line" or a setting's name. */
+static int core_warn(lua_State *L)
+{
+    struct policy *policy = host_get_policy(L);
+    const struct site *site = policy->site;
+    const char *where = luaL_checkstring(L, 1), *text = luaL_checkstring(L, 2);
+    int setting = names_find(NAMES_OF(site->param, site->n_params), where);
+    const struct site_origin *origin = setting_origin(site, setting);
+    const char *colon = strrchr(where, ':');
+    struct host_warning *warning;
+
+    if (policy->n_warnings == HOST_WARNINGS_MAX) {
+        return 0;
+    }
+    policy->warning =
+        memory_resize(policy->warning, (size_t)(policy->n_warnings + 1) * sizeof *warning);
+    warning = &policy->warning[policy->n_warnings++];
+    text_copy(warning->text, sizeof warning->text, text);
+    if (setting < 0 && colon != NULL) {
+        snprintf(warning->file, sizeof warning->file, "%.*s", (int)(colon - where), where);
+        warning->line = (int)strtol(colon + 1, NULL, 10);
+    } else {
+        text_copy(
+            warning->file, sizeof warning->file, origin != NULL ? origin->file : policy->file[1]);
+        warning->line = origin != NULL ? origin->line : 1;
+    }
+    return 0;
+}
+
 static void register_functions(lua_State *L)
 {
     static const luaL_Reg functions[] = {
@@ -152,6 +188,8 @@ static void register_functions(lua_State *L)
         {"load", module_load_file},
         {"where", core_where},
         {"lacks_return", core_lacks_return},
+        {"set_code", core_set_code},
+        {"warn", core_warn},
         {"memo", setup_memo},
         {"to_base64", string_library_to_base64},
         {"from_base64", string_library_from_base64},
@@ -394,6 +432,9 @@ void policy_free(struct policy *policy)
     for (int i = 0; i < policy->n_files; i++) {
         memory_free(policy->file[i]);
     }
+    memory_free(policy->warning);
+    memory_free(policy->code);
+    memory_free(policy->unsaved);
     memory_free(policy->text);
     memory_free(policy->request);
     memory_free(policy->setup);

@@ -28,6 +28,8 @@
 #include "engine/group/group.h"
 #include "engine/world.h"
 
+#include <jansson.h>
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -152,9 +154,10 @@ void policy_bind_group(struct policy *policy, const struct group *group);
 
 /* The commands with which the resources were started, kept so that they survive a reload. */
 struct policy_start_record {
-    char *data;   /* ASCII, freed with memory_free; NULL: no record yet */
-    bool changed; /* set by the policy; cleared when `data` is queued for the journal */
-    int64_t seq;  /* number of the journal record that stores `data` */
+    char *data;          /* ASCII, freed with memory_free; NULL: no record yet */
+    bool changed;        /* set by the policy; cleared when `data` is queued for the journal */
+    bool has_new_values; /* the same for `group.kept`, which nothing waits for */
+    int64_t seq;         /* number of the journal record that stores `data` */
     void (*on_awaited)(void *arg); /* called if a script waits for `data` to be saved; or NULL */
     void *arg;
 };
@@ -162,6 +165,12 @@ struct policy_start_record {
 /* Sets the saved start commands (borrowed), before any policy function runs. Without them the
  * policy knows only the configured resources, and a start does not wait for the journal. */
 void policy_bind_start_record(struct policy *policy, struct policy_start_record *record);
+
+/* Returns the values of `group.kept` as a new JSON object. */
+json_t *policy_read_kept(const struct policy *policy);
+/* Sets one of them, and takes over the reference; NULL removes it. BATON_INVALID: too many. */
+enum baton_err policy_keep(
+    struct policy *policy, const char *name, json_t *value, struct baton_error *error);
 
 /* ---- Verdicts --------------------------------------------------------------------- */
 
@@ -293,6 +302,7 @@ struct policy_result {
     bool shadowed;
     int64_t latency_us;
     double value;
+    bool lacks_value;   /* a probe has measured nothing, and `value` is 0 */
     const char *detail; /* the result's message; never NULL; valid during the callback */
     const struct group_status *status; /* result of an answered status check; else NULL */
     const char *more; /* a check's advice, a setup step's plan or undo data, or NULL */

@@ -86,7 +86,7 @@ bool host_lacks_return(lua_State *L, int index)
 
     lua_pushvalue(L, index);
     lua_getinfo(L, ">S", &ar);
-    for (const char *at = policy->text; *at != '\0' && line <= ar.lastlinedefined; at++) {
+    for (const char *at = policy->code; *at != '\0' && line <= ar.lastlinedefined; at++) {
         if (line >= ar.linedefined && strncmp(at, "return", strlen("return")) == 0) {
             return false;
         }

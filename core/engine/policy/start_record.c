@@ -15,8 +15,13 @@ void policy_bind_start_record(struct policy *policy, struct policy_start_record 
 static int read_start_record(lua_State *L)
 {
     const struct policy_start_record *record = host_get_policy(L)->start_record;
+    size_t len = record != NULL && record->data != NULL ? strcspn(record->data, "\n") : 0;
 
-    lua_pushstring(L, record != NULL ? record->data : NULL);
+    if (len > 0) {
+        lua_pushlstring(L, record->data, len);
+    } else {
+        lua_pushnil(L);
+    }
     return 1;
 }
 
@@ -30,6 +35,9 @@ static int write_start_record(lua_State *L)
         return host_raise_error(
             L, "the commands of the resources take more than %d bytes: put long scripts into files",
             POLICY_START_RECORD_MAX);
+    }
+    if (record != NULL && record->data != NULL) { /* The second line belongs to kept.c. */
+        text = lua_pushfstring(L, "%s%s", text, record->data + strcspn(record->data, "\n"));
     }
     if (record != NULL && (record->data == NULL || strcmp(record->data, text) != 0)) {
         memory_replace_string(&record->data, text);

@@ -377,6 +377,10 @@ void table_read_policy(lua_State *L)
     }
     lua_pop(L, 1);
     policy->table.has_own_health = table_get_bool(L, index, "has_own_health", false);
+    for (int i = 0; i < policy->table.rules.n_probes; i++) {
+        policy->table.rules.probe[i].only_warns =
+            policy->table.probe[i].warn_only && !policy->table.has_own_health;
+    }
     policy->table.has_own_restart = table_get_bool(L, index, "has_own_restart", false);
     policy->table.health_at = read_place(L, index, "health_at");
     policy->table.remediation_at = read_place(L, index, "remediation_at");

@@ -236,6 +236,7 @@ static void read_results(
     }
     if (root->nresults > 2 && lua_type(co, first + 2) == LUA_TNUMBER) {
         result->value = lua_tonumber(co, first + 2);
+        result->lacks_value = false;
     } else if (root->nresults > 2 && lua_type(co, first + 2) == LUA_TSTRING) {
         char *more = NULL; /* a copy, because the task is freed before its callback runs */
 
@@ -261,7 +262,7 @@ static void finish_task(struct policy_task *root)
 {
     struct policy *policy = root->policy;
     struct policy_result result = {
-        .outcome = GROUP_UNKNOWN, .raised = root->failed && !root->timed_out};
+        .lacks_value = true, .outcome = GROUP_UNKNOWN, .raised = root->failed && !root->timed_out};
     policy_done_fn *done = root->done;
     void *arg = root->arg;
     struct group_status status;
@@ -271,6 +272,7 @@ static void finish_task(struct policy_task *root)
         result.shadowed = true;
     } else if (root->invented && root->entry == POLICY_PROBE) {
         result.outcome = GROUP_OK;
+        result.lacks_value = false;
         text_copy(root->text, sizeof root->text, HOST_ASSUMED);
     } else if (root->failed || root->timed_out) {
         result.outcome = changes_servers(root->entry) ? GROUP_FAIL : GROUP_UNKNOWN;

@@ -147,6 +147,7 @@ static enum baton_err call_function(
     lua_rawgeti(co, LUA_REGISTRYINDEX, policy->group_ref);
     memset(policy->read, 0, sizeof policy->read);
     memset(policy->read_unknown, 0, sizeof policy->read_unknown);
+    memset(policy->unmeasured, 0, sizeof policy->unmeasured);
     switch (host_resume(policy, co, 2, &nresults, &failure)) {
     case RUN_DONE:
         policy->no_result = nresults == 0;
@@ -415,6 +416,43 @@ static struct function find_function(const struct policy *policy, enum host_verd
     }
 }
 
+/* Returns true, and writes the reason, if the last function has read a value that is unknown. */
+static bool explain_unmeasured(const struct policy *policy, char why[GROUP_TEXT_MAX])
+{
+    for (int node = 0; node < policy->site->n_nodes; node++) {
+        if (policy->unmeasured[node] != 0) {
+            snprintf(
+                why, GROUP_TEXT_MAX, "the probe %s has measured no value on %s yet",
+                policy->table.rules.probe[__builtin_ctz(policy->unmeasured[node])].name,
+                policy->site->node[node].name);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Calls the function. An unknown value is no error, and never makes a node unhealthy. */
+static enum baton_err call_once(
+    struct policy *policy, const struct function *f, int node, struct policy_verdict *verdict,
+    struct baton_error *error)
+{
+    enum baton_err err = f->evaluate(policy, f->ref, node, verdict, error);
+    bool is_true = err == BATON_OK && verdict->answer == GROUP_YES;
+    char why[GROUP_TEXT_MAX];
+
+    if (is_true || f->account == HOST_RUNTIME || f->ref == LUA_NOREF ||
+        !explain_unmeasured(policy, why)) {
+        return err;
+    }
+    if (f->account == HOST_HEALTH) {
+        *verdict = (struct policy_verdict){.again_ms = GROUP_NEVER_MS};
+        return f->evaluate(policy, f->fallback_ref, node, verdict, error);
+    }
+    verdict->answer = f->evaluate == evaluate_reason ? GROUP_UNSURE : GROUP_NO;
+    text_copy(verdict->why, sizeof verdict->why, why);
+    return BATON_OK;
+}
+
 /* Calls the function, and after an error its fallback. Returns false in that case. */
 static bool call_with_fallback(
     struct policy *policy, const struct function *f, int node, struct policy_verdict *verdict)
@@ -426,7 +464,7 @@ static bool call_with_fallback(
     if (errors_retry_ms(policy, f->account, node) == 0) {
         policy->limits.account = f->account;
         policy->wrong_result = false; /* Only here: the fallback must not hide the mistake. */
-        if (f->evaluate(policy, f->ref, node, verdict, &error) == BATON_OK) {
+        if (call_once(policy, f, node, verdict, &error) == BATON_OK) {
             /* A reason is only a part of its guard, whose error may remain. */
             if (f->evaluate != evaluate_reason) {
                 errors_record(policy, f->account, node, NULL);

@@ -135,6 +135,11 @@ char *saved_state_format(const struct group_memory *memory, const struct site *g
         GROUP_WANT_STOPPED) { /* "paused" is set too, which members of version 2.0 need. */
         json_object_set_new(object, "stopped", json_true());
     }
+    if (memory->n_planned > 0) {
+        json_object_set_new(
+            object, "planned_moves",
+            timestamps_to_json(memory->planned_wall_ms, memory->n_planned));
+    }
     if (memory->start_record != NULL) {
         json_object_set_new(object, "start_record", text_to_json(memory->start_record));
     }
@@ -166,20 +171,26 @@ static struct group_open_move open_move_from_json(const json_t *open, const stru
         json_is_true(json_object_get(open, "by_operator"))};
 }
 
+/* Returns the number of moves. */
+static int moves_from_json(const json_t *list, int64_t wall_ms[GROUP_MOVES_MAX])
+{
+    size_t count = 0;
+
+    for (; count < json_array_size(list) && count < GROUP_MOVES_MAX; count++) {
+        wall_ms[count] = json_integer_value(json_array_get(list, count));
+    }
+    return (int)count;
+}
+
 static void times_from_json(
     const json_t *object, const struct site *group, struct group_memory *memory)
 {
-    const json_t *moves = json_object_get(object, "moves"), *one;
-    json_t *alarms = json_object_get(object, "alerts");
+    json_t *alarms = json_object_get(object, "alerts"), *one;
     const char *name;
-    size_t i;
 
-    json_array_foreach(moves, i, one)
-    {
-        if (i < GROUP_MOVES_MAX) {
-            memory->move_wall_ms[memory->n_moves++] = (int64_t)json_integer_value(one);
-        }
-    }
+    memory->n_moves = moves_from_json(json_object_get(object, "moves"), memory->move_wall_ms);
+    memory->n_planned =
+        moves_from_json(json_object_get(object, "planned_moves"), memory->planned_wall_ms);
     json_object_foreach(alarms, name, one)
     {
         int node = name[0] == '\0' ? GROUP_NODES_MAX : names_find(NODES_OF(group), name);

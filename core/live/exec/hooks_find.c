@@ -192,6 +192,8 @@ const struct hooks_event hooks_events[] = {
      HOOKS_NOTIFY},
     {"up", "clients get an answer again after a down event", HOOKS_NOTIFY},
     {"before-move", "a planned move is about to stop the service; hooks may veto it", HOOKS_VETO},
+    {"before-stop", "Baton is about to stop or restart the service, and waits for the hooks",
+     HOOKS_NOTIFY},
     {"failover", "a failover begins, automatic or manual; or a stopped service is started",
      HOOKS_NOTIFY},
     {"failback", "a move back to the preferred node begins", HOOKS_NOTIFY},

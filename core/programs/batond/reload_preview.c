@@ -152,8 +152,8 @@ static json_t *preview_group(
     }
     if (error->code == BATON_OK && changed) {
         parts = compare_parts(&dry_run, error);
-        before = is_new ? NULL : dry_run_failures(dry_run.simulation, error);
-        after = dry_run_failures(dry_run.edited, error);
+        before = is_new ? NULL : dry_run_failures(dry_run.simulation, NULL, error);
+        after = dry_run_failures(dry_run.edited, NULL, error);
     }
     if (error->code == BATON_OK && index >= 0 &&
         reload_keeps_nodes(

@@ -93,6 +93,7 @@ static void write_action(FILE *out, const struct sim *sim, const struct scenario
         break;
     case SCENARIO_START:
     case SCENARIO_ASSUME:
+    case SCENARIO_KEEP:
     case SCENARIO_ALERT: /* the explorer never injects these actions */
         break;
     case SCENARIO_RELOAD:

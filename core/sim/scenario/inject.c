@@ -337,7 +337,7 @@ static enum baton_err add_stub(
         .kind = RUN_FAULT, .node = stub->node, .level = WORLD_INFO, .name = "answer"};
     const char *host = stub->node != GROUP_NOBODY ? run_node_name(run, stub->node) : "any host";
 
-    if (stub->kind == SIM_STUB_PROBE && controller != NULL) {
+    if ((stub->kind == SIM_STUB_PROBE || stub->kind == SIM_STUB_VALUE) && controller != NULL) {
         const struct group_rules *rules = &controller_group(controller)->rules;
         char names[BATON_ERROR_TEXT_MAX / 2];
 
@@ -347,7 +347,8 @@ static enum baton_err add_stub(
                 error, BATON_INVALID, "there is no probe '%s'; there are: %s", stub->match, names);
         }
     }
-    if (stub->kind == SIM_STUB_HOOK && sim_check_hook(run->sim, stub->match, error) != BATON_OK) {
+    if ((stub->kind == SIM_STUB_HOOK || stub->kind == SIM_STUB_DELAY) &&
+        sim_check_hook(run->sim, stub->match, error) != BATON_OK) {
         return BATON_INVALID;
     }
     if (stub->kind == SIM_STUB_CHECK && enable_check(run, stub, error) != BATON_OK) {
@@ -357,6 +358,11 @@ static enum baton_err add_stub(
     if (stub->kind == SIM_STUB_HOOK) {
         trace_add_entry(
             run, &entry, "%s %s from now on", stub->match, stub->code == 0 ? "succeeds" : "fails");
+    } else if (stub->kind == SIM_STUB_DELAY) {
+        trace_add_entry(run, &entry, "%s takes %g s from now on", stub->match, stub->code / 1000.0);
+    } else if (stub->kind == SIM_STUB_VALUE) {
+        trace_add_entry(
+            run, &entry, "the probe %s measures %s on %s", stub->match, stub->out, host);
     } else if (stub->kind == SIM_STUB_PROBE || stub->kind == SIM_STUB_CHECK) {
         trace_add_entry(
             run, &entry, "the %s %s %s on %s", stub->kind == SIM_STUB_PROBE ? "probe" : "check",
@@ -400,6 +406,21 @@ static enum baton_err apply_assumption(
     return BATON_OK;
 }
 
+static enum baton_err keep_value(
+    struct run *run, const struct scenario_action *action, struct baton_error *error)
+{
+    enum baton_err err = BATON_OK;
+
+    for (int i = 0; i < run->n_instances && err == BATON_OK; i++) {
+        if (run->instance[i].controller != NULL) {
+            json_t *value = json_loads(action->reason, JSON_DECODE_ANY, NULL);
+
+            err = controller_keep(run->instance[i].controller, action->name, value, error);
+        }
+    }
+    return err;
+}
+
 enum baton_err run_execute_action(
     struct run *run, const struct scenario_action *action, struct baton_error *error)
 {
@@ -435,6 +456,9 @@ enum baton_err run_execute_action(
         break;
     case SCENARIO_ASSUME:
         err = apply_assumption(run, action, error);
+        break;
+    case SCENARIO_KEEP:
+        err = keep_value(run, action, error);
         break;
     case SCENARIO_JOIN:
         break;

@@ -284,8 +284,8 @@ local shapes = {
 }
 
 local function new_action(kind, fields)
-    fields.kind = find_index({ "fault", "kill", "start", "command", "alert", "reload", "join", "stub", "assume" },
-        kind)
+    fields.kind = find_index({ "fault", "kill", "start", "command", "alert", "reload", "join", "stub", "assume",
+        "keep" }, kind)
     fields.at = fields.at or NOBODY
     fields.node = fields.node or NOBODY
     fields.restart_ms = fields.restart_ms or -1
@@ -319,7 +319,7 @@ end
 
 -- ---- Answers for a policy's own probes ----------------------------------------------------
 
-local PROBE, COMMAND, URL, HOOK, CHECK = 0, 1, 2, 3, 4
+local PROBE, COMMAND, URL, HOOK, CHECK, VALUE, DELAY = 0, 1, 2, 3, 4, 5, 6
 
 local function define_result(fn, kind, what, code)
     api[fn] = function(...)
@@ -346,6 +346,38 @@ end
 
 function api.pass_hook(...)
     return new_hook_answer("pass_hook", 0, check_args("pass_hook", 1, 1, ...))
+end
+
+function api.slow_hook(...)
+    local event, seconds = check_args("slow_hook", 2, 2, ...)
+    return new_action("stub", { answer = { kind = DELAY, node = NOBODY, out = "",
+        code = parse_time(seconds, "slow_hook"),
+        match = check_string(event, "slow_hook", "an event", host.name_size) } })
+end
+
+function api.probe_value(...)
+    local node, name, value = check_args("probe_value", 3, 3, ...)
+    if type(value) ~= "number" then
+        fail("probe_value: the value must be a number, not a %s", get_type_name(value))
+    end
+    return new_action("stub", { answer = { kind = VALUE, node = parse_node(node, "probe_value"), code = 0,
+        out = string.format("%.15g", value), match = check_string(name, "probe_value", "a probe", host.name_size) } })
+end
+
+local function escape_for_json(char)
+    return string.format("\\u%04x", string.byte(char))
+end
+
+function api.keep(...)
+    local name, value = check_args("keep", 2, 2, ...)
+    local json = tostring(value)
+    if type(value) == "string" then
+        json = '"' .. string.gsub(value, '[%c"\\]', escape_for_json) .. '"'
+    elseif type(value) == "table" or type(value) == "function" then
+        fail("keep: the value must be a number, a boolean or a string")
+    end
+    return new_action("keep", { name = check_string(name, "keep", "a name", host.name_size),
+        reason = check_string(json, "keep", "the value", host.text_size) })
 end
 
 local function define_answer(fn, kind, code_key, usual_code)
@@ -504,7 +536,7 @@ local parse_field = { node = parse_node, since_ms = parse_time,
 
 for i, row in ipairs { { "state_for", "node", "since_ms" }, { "health_for", "node", "since_ms" },
     { "attempt", "node", "name", "since_ms" }, { "failover", "since_ms" }, { "forced", "node" },
-    { "unrepaired", "node" } } do
+    { "unrepaired", "node" }, { "planned_move", "since_ms" } } do
     local fn = "assume." .. row[1]
     assume[row[1]] = function(...)
         local given, fields = { check_args(fn, #row - 1, #row - 1, ...) }, { assumption = i - 1 }

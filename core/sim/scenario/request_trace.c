@@ -127,6 +127,28 @@ static bool trace_hook_programs(struct run *run, const struct sim_trace *trace)
     return text[0] != '\0';
 }
 
+/* Writes what the simulator assumes of a command of the policy's own repair, or else "". */
+static void format_assumption(
+    const struct run *run, const struct sim_trace *trace, char *text, size_t size)
+{
+    const struct group *g = run_get_group(run);
+    const struct world_request *request = trace->asked;
+    bool is_repair =
+        g != NULL && g->operation.row != NULL && g->operation.step.kind == GROUP_STEP_REMEDIATION;
+    char service[SIM_NAME_MAX];
+
+    text[0] = '\0';
+    if (!is_repair || g->rules.remediation[g->operation.step.action].requirement ||
+        effect_name(request)[0] != '\0') {
+        return;
+    }
+    if (sim_find_restarted(run->sim, request, trace->node, service)) {
+        snprintf(text, size, "  # assumed to restart %s", strchr(service, ':') + 1);
+    } else {
+        snprintf(text, size, "  # effect unknown: assumed to cure nothing");
+    }
+}
+
 void request_trace_on_start(struct run *run, const struct sim_trace *trace)
 {
     const struct world_request *request = trace->asked;
@@ -134,7 +156,7 @@ void request_trace_on_start(struct run *run, const struct sim_trace *trace)
     char line[RUN_COMMAND_TEXT_MAX], text[RUN_COMMAND_TEXT_MAX + GROUP_NAME_MAX];
     struct run_request *slot;
     struct run_entry entry = {.node = trace->node, .level = WORLD_INFO};
-    char *whole;
+    char annotated[8 * RUN_COMMAND_TEXT_MAX], *whole;
 
     if (request->kind == WORLD_HOOK && trace_hook_programs(run, trace)) {
         return;
@@ -172,7 +194,12 @@ void request_trace_on_start(struct run *run, const struct sim_trace *trace)
         slot->kind == RUN_COMMAND && run->timeline.keep ? command_text_format_full(request) : NULL;
     entry.command = whole;
     entry.summary = request->kind == WORLD_EXEC ? request->u.exec.summary : NULL;
-    slot->entry = trace_add_entry(run, &entry, "%s", text);
+    format_assumption(run, trace, line, sizeof line);
+    if (entry.summary != NULL && line[0] != '\0') {
+        snprintf(annotated, sizeof annotated, "%s%s", entry.summary, line);
+        entry.summary = annotated;
+    }
+    slot->entry = trace_add_entry(run, &entry, "%s%s", text, slot->kind == RUN_COMMAND ? line : "");
     memory_free(whole);
 }
 

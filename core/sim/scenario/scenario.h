@@ -48,6 +48,7 @@ enum scenario_action_kind {
     SCENARIO_STUB,   /* fail_probe, pass_probe, command_prints, url_answers, fail_hook … */
     SCENARIO_ASSUME, /* assume.attempt("server01", "restart in place", 60): `node`, `name`,
                         `since_ms` */
+    SCENARIO_KEEP,   /* keep("build", 9100): `name`, and in `reason` the value as JSON */
 };
 
 enum scenario_edit { /* what a configuration edit changes in all resources except addresses */

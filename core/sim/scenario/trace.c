@@ -170,6 +170,17 @@ static void count_owner_change(struct run *run, int node)
     run->last_owner = node;
 }
 
+/* A hung service may resume, so it counts towards "two nodes serve". But it serves nobody. */
+static bool is_nobody_serving(const struct run *run, const struct snapshot *now)
+{
+    for (int i = 0; i < now->n_nodes; i++) {
+        if ((now->serves >> i & 1) != 0 && !sim_has_hung_service(run->sim, i)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 void trace_snapshot_changes(struct run *run, const struct snapshot *now)
 {
     int i;
@@ -179,7 +190,7 @@ void trace_snapshot_changes(struct run *run, const struct snapshot *now)
             trace_add_decision(run, RUN_STATE, i, false, NULL);
         }
     }
-    if (now->serves == 0 && run->served_once) {
+    if (is_nobody_serving(run, now) && run->served_once) {
         trace_record_occurrence(run, SCENARIO_NEVER_NOBODY);
     }
     if (now->blocked != GROUP_BLOCKED_NONE && now->blocked != run->snapshot.blocked) {

@@ -42,6 +42,18 @@ bool sim_is_node_serving(const struct sim *sim, int node)
     return !sim->node[node].hung && has_required_resources(sim, node);
 }
 
+bool sim_has_hung_service(const struct sim *sim, int node)
+{
+    for (int i = 0; i < sim->node[node].n_resources; i++) {
+        const struct sim_resource *resource = &sim->node[node].resource[i];
+
+        if (resource->up && resource->hung) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int availability_count_replaced(const struct sim *sim)
 {
     int count = 0;

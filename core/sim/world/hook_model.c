@@ -82,6 +82,22 @@ enum baton_err sim_check_hook(const struct sim *sim, const char *name, struct ba
         name);
 }
 
+int64_t hook_model_duration_ms(const struct sim *sim, const char *event)
+{
+    bool is_unusual = sim->hooks.list == NULL && strcmp(event, "before-stop") == 0;
+
+    for (int i = sim->n_stubs - 1; i >= 0; i--) {
+        if (sim->stub[i]->kind == SIM_STUB_DELAY && strcmp(sim->stub[i]->match, event) == 0) {
+            return sim->stub[i]->code;
+        }
+    }
+    /* An event without programs must not delay what waits for it. */
+    if (is_unusual || (group_is_notice_name(event) && sim_lacks_hook(&sim->hooks, event))) {
+        return 0;
+    }
+    return sim->exec_ms;
+}
+
 static void set_failure(struct event *event, const char *name, const struct sim_stub *failure)
 {
     sim_response_set_result(event, END_FAIL_TEXT, "%s: %s", name, failure->out);

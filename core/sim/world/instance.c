@@ -37,6 +37,11 @@ static enum group_outcome sim_world_check_stub(struct world *world, int node, co
     return stub_find_check(get_instance(world)->sim, node, check);
 }
 
+static bool sim_world_value_stub(struct world *world, int node, const char *probe, double *value)
+{
+    return stub_find_value(get_instance(world)->sim, node, probe, value);
+}
+
 static enum group_outcome sim_world_probe_stub(struct world *world, int node, const char *probe)
 {
     return stub_find_probe(get_instance(world)->sim, node, probe);
@@ -185,6 +190,7 @@ static void sim_world_log(struct world *world, const struct world_log *line)
 static const struct world_ops instance_ops = {
     .now_ms = sim_world_now_ms,
     .check_stub = sim_world_check_stub,
+    .value_stub = sim_world_value_stub,
     .probe_stub = sim_world_probe_stub,
     .wall_ms = sim_world_wall_ms,
     .random = sim_world_random,

@@ -562,6 +562,7 @@ uint64_t store_digest_mix_request(uint64_t hash, const struct sim *sim, const st
 /* If the scenario lets a hook of the event `name` fail, sets the result and returns true. */
 bool hook_model_apply_failure(const struct sim *sim, struct event *event, const char *name);
 /* Runs on_gain, on_loss or before_start, if the request is for one that is due. */
+int64_t hook_model_duration_ms(const struct sim *sim, const char *event);
 void hook_model_run_command(struct sim *sim, struct event *event);
 
 /* ---- stub.c ---- */
@@ -572,6 +573,7 @@ void stub_attach(const struct sim *sim, struct event *event, const struct world_
 void stub_apply(
     const struct event *event, struct world_result *result, char detail[GROUP_TEXT_MAX]);
 enum group_outcome stub_find_check(const struct sim *sim, int node, const char *check);
+bool stub_find_value(const struct sim *sim, int node, const char *probe, double *value);
 enum group_outcome stub_find_probe(const struct sim *sim, int node, const char *probe);
 
 #endif

@@ -428,7 +428,9 @@ struct sim_stub {
         SIM_STUB_COMMAND,
         SIM_STUB_URL,
         SIM_STUB_HOOK,
-        SIM_STUB_CHECK
+        SIM_STUB_CHECK,
+        SIM_STUB_VALUE, /* `out` is the number that a probe measures */
+        SIM_STUB_DELAY  /* the hooks of an event take `code` ms */
     } kind;
     int node;    /* GROUP_NOBODY: any host */
     char *match; /* the probe's or hook's name, or a part of the command or URL */
@@ -436,7 +438,7 @@ struct sim_stub {
     int code;    /* exit code or HTTP status; for a probe, 0 means that it passes */
 };
 
-#define SIM_STUBS_MAX 64
+#define SIM_STUBS_MAX 128
 
 /* Puts the borrowed `stub` in force, in place of an earlier one for the same question. */
 void sim_add_stub(struct sim *sim, const struct sim_stub *stub);
@@ -616,6 +618,11 @@ void sim_run_until(struct sim *sim, int64_t until_ms);
  * sim_reset_outage_counters also zeroes the outage, so that startup is not counted. */
 void sim_update_counters(struct sim *sim);
 void sim_reset_outage_counters(struct sim *sim);
+/* True if a policy's own command restarts one of the group's services, which `service` receives. */
+bool sim_find_restarted(
+    const struct sim *sim, const struct world_request *request, int node,
+    char service[SIM_NAME_MAX]);
+bool sim_has_hung_service(const struct sim *sim, int node);
 /* True if the node really serves according to the model, whatever the daemons believe. */
 bool sim_is_node_serving(const struct sim *sim, int node);
 /* True if a command is in transit that its node would still execute, although no caller waits. */

@@ -339,7 +339,14 @@ static void start_exec_request(
     struct sim *sim, struct event *event, const struct world_request *request)
 {
     const char *effect = request->u.exec.effect, *query = request->u.exec.query;
+    char service[SIM_NAME_MAX], restart[SIM_NAME_MAX + 16];
 
+    if (request->acts &&
+        sim_find_restarted(
+            sim, request, names_find(NODES_OF(sim), request->u.exec.node), service)) {
+        snprintf(restart, sizeof restart, "%s.restart", service);
+        effect = restart;
+    }
     event->kind = EVENT_EXEC;
     event->foreign = is_foreign_program(sim, request);
     if (query != NULL && strncmp(query, "status:", 7) == 0) {
@@ -388,8 +395,7 @@ static void start_hook(struct sim *sim, struct event *event, const struct world_
 {
     bool is_notice = group_is_notice_name(request->u.hook.event);
     bool is_empty = sim_lacks_hook(&sim->hooks, request->u.hook.event);
-    /* An event without programs must not delay the hooks that are queued behind it. */
-    int64_t end_ms = sim->now_ms + (is_notice && is_empty ? 0 : sim->exec_ms);
+    int64_t end_ms = sim->now_ms + hook_model_duration_ms(sim, request->u.hook.event);
     int i;
 
     event->kind = EVENT_HOOK;

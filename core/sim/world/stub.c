@@ -3,13 +3,15 @@
 #include "internal.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define COMMAND_MAX 8192 /* bytes of a command line that are searched */
+#define BLANKS      " \t'\""
 
 static const struct sim_stub *find_stub(const struct sim *sim, int kind, int node, const char *text)
 {
-    bool is_name = kind == SIM_STUB_PROBE || kind == SIM_STUB_CHECK;
+    bool is_name = kind == SIM_STUB_PROBE || kind == SIM_STUB_CHECK || kind == SIM_STUB_VALUE;
 
     for (int i = sim->n_stubs - 1; i >= 0; i--) {
         const struct sim_stub *stub = sim->stub[i];
@@ -58,6 +60,84 @@ enum group_outcome stub_find_probe(const struct sim *sim, int node, const char *
     return stub->code == 0 ? GROUP_OK : GROUP_FAIL;
 }
 
+bool stub_find_value(const struct sim *sim, int node, const char *probe, double *value)
+{
+    const struct sim_stub *stub = find_stub(sim, SIM_STUB_VALUE, node, probe);
+
+    if (stub == NULL || model_is_host_unresponsive(sim, SIM_NODE + node)) {
+        return false;
+    }
+    *value = strtod(stub->out, NULL);
+    return true;
+}
+
+static void join_arguments(const struct world_request *request, char text[COMMAND_MAX])
+{
+    struct text_buffer line = {.text = text, .size = COMMAND_MAX};
+
+    text[0] = '\0';
+    for (const char *const *word = request->u.exec.argv; *word != NULL; word++) {
+        text_append(&line, "%s ", *word);
+    }
+}
+
+static size_t measure_stem(const char *unit)
+{
+    const char *suffix = strstr(unit, ".service");
+
+    return suffix != NULL ? (size_t)(suffix - unit) : strlen(unit);
+}
+
+/* Returns true, and writes the model's name, if the group has this unit. */
+static bool find_unit(const struct sim *sim, const char *unit, char found[SIM_NAME_MAX])
+{
+    char buffer[SIM_NAME_MAX], wanted[SIM_NAME_MAX];
+    const char *name;
+
+    snprintf(wanted, sizeof wanted, "service:%.*s", (int)measure_stem(unit), unit);
+    for (int i = 0; (name = fault_targets_resource_name(sim, i, buffer)) != NULL; i++) {
+        if (measure_stem(name) == strlen(wanted) && strncmp(name, wanted, strlen(wanted)) == 0) {
+            text_copy(found, SIM_NAME_MAX, name);
+            return true;
+        }
+    }
+    return false;
+}
+
+bool sim_find_restarted(
+    const struct sim *sim, const struct world_request *request, int node,
+    char service[SIM_NAME_MAX])
+{
+    static const char *const commands[] = {"systemctl restart ", "Restart-Service "};
+    char text[COMMAND_MAX];
+
+    if (request->kind != WORLD_EXEC || !request->acts || request->u.exec.effect != NULL ||
+        request->u.exec.query != NULL) {
+        return false;
+    }
+    join_arguments(request, text);
+    if (find_stub(sim, SIM_STUB_COMMAND, node, text) != NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < sizeof commands / sizeof commands[0]; i++) {
+        for (const char *at = text; (at = strstr(at, commands[i])) != NULL;) {
+            size_t len;
+
+            at += strlen(commands[i]);
+            for (at += strspn(at, BLANKS); (len = strcspn(at, BLANKS ";&|\n")) > 0;) {
+                char unit[SIM_NAME_MAX];
+
+                snprintf(unit, sizeof unit, "%.*s", (int)len, at);
+                if (find_unit(sim, unit, service)) {
+                    return true;
+                }
+                at += len + strspn(at + len, BLANKS);
+            }
+        }
+    }
+    return false;
+}
+
 /* The text of one of Baton's own scripts may match by chance, so of the commands that the model
  * answers, only the queries about a service are replaced. */
 static void attach_command(
@@ -65,15 +145,11 @@ static void attach_command(
 {
     const char *query = request->u.exec.query;
     char text[COMMAND_MAX];
-    struct text_buffer line = {.text = text, .size = sizeof text};
 
     event->invented = query == NULL && request->u.exec.effect == NULL;
     if (sim->n_stubs > 0 &&
         (event->invented || (query != NULL && strstr(query, "service:") != NULL))) {
-        text[0] = '\0';
-        for (const char *const *word = request->u.exec.argv; *word != NULL; word++) {
-            text_append(&line, "%s ", *word);
-        }
+        join_arguments(request, text);
         event->stub = find_stub(sim, SIM_STUB_COMMAND, event->node, text);
     }
 }

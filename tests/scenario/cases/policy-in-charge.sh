@@ -48,11 +48,13 @@ return scenario "a scenario's answer counts for a query, and during a start" {
 END
 
 configure - <<<'return policy { transitions = false }'
-check_policy >output 2>&1 && grep -q warning output || fail "policy check must warn, and not refuse: $(cat output)"
+check_policy >output 2>&1 && grep -q 'policy.lua:1: .*no transition' output ||
+    fail "policy check must say so, and not refuse: $(cat output)"
 
 is_refused() { # KEYS PATTERN
     configure - <<<"return policy { $1 }"
-    ! check_policy >output 2>&1 && grep -qE "$2" output || fail "policy { $1 } must be refused with '$2': $(cat output)"
+    ! "$baton" policy check --strict "$policy" --config baton.xml >output 2>&1 && grep -qE "$2" output ||
+        fail "policy { $1 } must be refused with '$2': $(cat output)"
 }
 SETTINGS='<set name="failback" value="false"/>' is_refused 'transitions = false' 'baton.xml:[0-9]+: .*failback has no effect'
 SETTINGS='<set name="restarts" value="3"/>' is_refused 'remediation = false' 'baton.xml:[0-9]+: .*restarts has no effect'

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The parts of a policy merge with its base's by name, and a likely mistake is an error at its line.
+# The parts of a policy merge with its base's by name, and a likely mistake is reported at its line.
 # shellcheck source=tests/scenario/cases/common
 . "$(dirname "$0")/common"
 
@@ -28,6 +28,13 @@ is_refused() { # KEYS PATTERN [PLACE]
     if play "$1" 'ends(1)' || ! grep -qE "${3:-policy.lua:3}: .*$2" output; then
         report "$1"
     fi
+}
+
+# What only a search of the text finds is a warning.
+is_warned_of() { # KEYS PATTERN [PLACE]
+    play "$1" 'ends(1)' || report "$1"
+    check_policy >output 2>&1
+    grep -qE "${3:-policy.lua:3}: warning: .*$2" output || report "$1"
 }
 
 has_order transitions '{ failback = { only_if = night } }' 'failover last_resort failback'
@@ -71,15 +78,15 @@ SETTINGS='<set name="failback_after" value="60"/><set name="restarts" value="2"/
 works 'transitions = { failback = { only_if = night } }, remediation = { restart = { within = "15m" } }'
 works 'transitions = { failback = { when = all(default.transitions.failback.when, night) } }'
 works 'transitions = { failback = { when = function(...) return default.transitions.failback.when(...) end } }'
-is_refused 'transitions = { failback = { when = night } }' 'failback_after has no effect' 'baton.xml:[0-9]+'
-is_refused 'remediation = { restart = { attempts = 3 } }' 'restarts has no effect' 'baton.xml:[0-9]+'
+is_warned_of 'transitions = { failback = { when = night } }' 'failback_after has no effect' 'baton.xml:[0-9]+'
+is_warned_of 'remediation = { restart = { attempts = 3 } }' 'restarts has no effect' 'baton.xml:[0-9]+'
 SETTINGS=
 
 is_refused 'transitions = {}' 'transitions = false'
 is_refused 'transitions = { default.transitions.failover }' 'leaves out last_resort, failback'
 is_refused 'remediation = { remediation.restart { attempts = 2 } }' 'write remediation = \{ restart = '
 is_refused 'transitions = { failbak = { only_if = night } }' 'did you mean failback'
-is_refused 'transitions = { failbak = false }' 'did you mean failback'
+is_warned_of 'transitions = { failbak = false }' 'did you mean failback'
 is_refused 'transitions = { failback = night }' 'must be a table'
 is_refused 'transitions = { failback = { onlyif = night } }' 'did you mean only_if'
 is_refused 'remediation = { restart = { atempts = 2 } }' 'did you mean attempts'
@@ -87,19 +94,19 @@ is_refused 'remediation = { restart = { attempts = "two" } }' 'whole number'
 is_refused 'remediation = { default.remediations }' 'did you mean remediation'
 is_refused 'probes = { clock = { max_skwe = 5 } }' 'did you mean max_skew'
 is_refused 'only_if = default.transitions.failback.wen' 'did you mean when'
-is_refused 'only_if = { witnes = false }' 'did you mean witness'
+is_warned_of 'only_if = { witnes = false }' 'did you mean witness'
 is_refused 'only_if = witness_delay(10)' 'witness = witness_delay'
 is_refused 'health = health.defualt' 'did you mean default'
 is_refused 'status_every = 5' 'was removed: .*name="every"'
 is_refused 'failback = false' 'is a setting'
 is_refused 'resources = { more = systemd.unit "more" }' 'start order'
-is_refused 'only_if = not night' 'is a guard'
-is_refused 'only_if = function() if (night) then return true end end' 'is a guard'
-is_refused 'only_if = function() return not (night) end' 'is a guard'
-is_refused 'transitions = { failback = { when = default.transitions.failback.when and night } }' 'is a guard'
-is_refused 'only_if = own and night' 'is a guard'
-is_refused 'only_if = service_down_for(5) or night' 'is a guard'
-is_refused 'health = function() if within_hours { from = "1:00", to = "2:00" } then return true end end' 'is a guard'
+is_refused 'only_if = not night' 'is unclear'
+is_warned_of 'only_if = function() if (night) then return true end end' 'is a guard'
+is_warned_of 'only_if = function() return not (night) end' 'is a guard'
+is_warned_of 'transitions = { failback = { when = default.transitions.failback.when and night } }' 'is a guard'
+is_warned_of 'only_if = own and night' 'is a guard'
+is_warned_of 'only_if = service_down_for(5) or night' 'is a guard'
+is_warned_of 'health = function() if within_hours { from = "1:00", to = "2:00" } then return true end end' 'is a guard'
 is_refused 'transitions = { failback = { when = false and night } }' 'can never fire'
 is_refused 'transitions = { last_resort = { only_if = preferred_healthy_for(5) } }' 'can never fire'
 late='{ from = "Standby", to = "FailingBack", when = all(preferred_healthy_for("15m"), night) }'

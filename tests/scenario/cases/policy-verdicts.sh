@@ -8,12 +8,12 @@ slow='transitions = { failover = { when = active_unhealthy_for "9h" }, last_reso
 for own in '' 'resources = { require("systemd").unit { "db", port = 5432 } },'; do
     configure - <<<"return policy { $own $slow }"
     check_policy >output
-    if grep 'warning: if the server dies' output; then
+    if grep -A 1 '^ *server dies' output | grep 'base policy'; then
         fail "without a fence, the default policy leaves the service down too"
     fi
     sed -i 's,<gateway ,<fence kind="hook"/>&,' baton.xml
     check_policy >output
-    grep -q 'warning: if the server dies, the service stays down' output || fail "no warning: $(cat output)"
+    grep -A 1 'server dies *still DOWN' output | grep -q 'base policy' || fail "no difference: $(cat output)"
     grep -q 'lua: loads, but leaves the service down' output || fail "wrong verdict: $(cat output)"
 done
 

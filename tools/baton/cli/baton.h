@@ -121,6 +121,9 @@ void status_set_cell(
 struct simulation;
 /* Warns on stderr of problems that a simulation hides: poor etcd placement, or a missing hook. */
 void simulate_print_warnings(struct simulation *stage);
+void simulate_warn_of_policy(struct simulation *stage); /* a part of those */
+/* Returns `file`, or the shipped policy of that name if the file is missing (a static string). */
+const char *simulate_find_policy(const char *file);
 /* Opens a configuration, or a policy (*.lua) with example nodes. NULL: the default configuration if
  * it exists, else the default policy. */
 enum baton_err simulate_open(

@@ -93,10 +93,10 @@ static int make_variables(const struct test *test, struct world_pair *fact)
     fact[n++] = (struct world_pair){"EVENT", sample->event};
     fact[n++] = (struct world_pair){"GROUP", sample->group};
     fact[n++] = (struct world_pair){"NODE", sample->node};
+    fact[n++] = (struct world_pair){"ADDRESS", sample->address};
     fact[n++] = (struct world_pair){"ACTIVE_NODE", sample->owner};
     fact[n++] = (struct world_pair){"EPOCH", sample->epoch};
     if (hooks_event_kind(sample->event) == HOOKS_CONFIRM) {
-        fact[n++] = (struct world_pair){"ADDRESS", sample->address};
         fact[n++] = (struct world_pair){"STATE", sample->state};
         fact[n++] = (struct world_pair){"FLOATING", site->floating};
         fact[n++] = (struct world_pair){"FLOATING_ALL", sample->floating_all};
@@ -211,13 +211,13 @@ static void on_request_end(void *arg, uint64_t request, const struct world_resul
 
 static void run_test_hooks(struct test *test)
 {
+    static const char *const awaited[] = {"before-move", "before-stop", NULL};
     struct world *world = test->context.world;
-    const struct policy_table *table = policy_definition(test->context.group[0].policy);
     struct world_pair fact[HOOKS_FACTS_MAX];
     struct world_request request = {.kind = WORLD_HOOK, .timeout_ms = CONTROLLER_HOOK_MS};
 
-    if (hooks_event_kind(test->sample.event) == HOOKS_VETO) {
-        request.timeout_ms = table->rules.status_deadline_ms;
+    if (is_name_listed(test->sample.event, awaited)) {
+        request.timeout_ms = GROUP_HOOKS_MS;
     } else if (hooks_event_kind(test->sample.event) == HOOKS_CONFIRM) {
         request.timeout_ms = POLICY_HOOK_MS;
     }

@@ -4,7 +4,7 @@
 
 #include "base/text_json.h"
 #include "check/loader.h"
-#include "check/policy_trial.h"
+#include "check/trial/policy_trial.h"
 
 #include <errno.h>
 #include <fnmatch.h>
@@ -222,20 +222,67 @@ static json_t *trial_to_json(const struct policy_trial *trial)
         "took_ms", (json_int_t)result->took_ms, "complete", result->complete, "found", found);
 }
 
-static void print_findings(const struct args *args, const struct policy_trial *trial)
+static void print_failures(const struct policy_trial *trial, const char *file)
 {
-    char text[POLICY_TRIAL_TEXT_MAX];
     const json_t *row;
+    int width = 16;
     size_t i;
 
-    puts("  common failures    outage       outcome");
     json_array_foreach(trial->failures, i, row)
     {
-        simulate_print_failure(json_text_at(row, "failure"), row);
+        int len = (int)strlen(json_text_at(row, "failure"));
+
+        width = len > width ? len : width;
     }
+    printf("  %-*s   outage       outcome\n", width, "common failures");
+    json_array_foreach(trial->failures, i, row)
+    {
+        const json_t *cause = json_object_get(row, "cause");
+        char label[GROUP_TEXT_MAX];
+
+        snprintf(label, sizeof label, "%-*s", width, json_text_at(row, "failure"));
+        simulate_print_failure(label, row);
+        if (json_object_get(row, "base") == NULL) {
+            continue;
+        }
+        snprintf(label, sizeof label, "%-*s", width, "  base policy");
+        simulate_print_failure(label, json_object_get(row, "base"));
+        printf("    %-*s %s:", width, "  differs by", file);
+        if (cause == NULL) {
+            printf("%d, several parts together\n", policy_definition_line(trial->policy));
+        } else {
+            const char *name = json_text_at(cause, "name");
+
+            printf(
+                "%d, %s%s%s\n", (int)json_int_at(cause, "line"), json_text_at(cause, "key"),
+                name[0] != '\0' ? "." : "", name);
+        }
+    }
+}
+
+static void print_findings(const struct args *args, const struct policy_trial *trial)
+{
+    const char *slash = strrchr(policy_file(trial->policy), '/');
+    const char *file = slash != NULL ? slash + 1 : policy_file(trial->policy);
+    char text[POLICY_TRIAL_TEXT_MAX];
+    const json_t *note;
+    size_t i;
+
+    print_failures(trial, file);
     printf(
         "  Simulated on %s. Add the service's own stop and start to each outage.\n",
         args->config != NULL ? "the configured nodes" : "two example nodes with a fence hook");
+    if (trial->is_compared) {
+        puts("  The base policy is shown where its result differs. These runs could not vary the "
+             "time of day,\n"
+             "  the values of probes or the effects of your commands; baton simulate can.");
+    }
+    json_array_foreach(trial->notes, i, note)
+    {
+        printf(
+            "%s    %s:%d: %s\n", i == 0 ? "  notes\n" : "", file, (int)json_int_at(note, "line"),
+            json_text_at(note, "text"));
+    }
     if (trial->explored) {
         policy_trial_summarize(trial, text, sizeof text);
         printf("  exploration\n    %s\n", text);
@@ -279,13 +326,13 @@ static const char *format_verdict(const struct policy_trial *trial, char *text, 
         return "loads, but the simulation proves nothing";
     }
     if (trial->stays_down) {
-        return "loads, but leaves the service down where the default policy does not";
+        return "loads, but leaves the service down where the base policy does not";
     }
     if (trial->warnings == 0) {
         return "good";
     }
     snprintf(
-        text, size, "good, with %d warning%s", trial->warnings, trial->warnings == 1 ? "" : "s");
+        text, size, "loads, with %d warning%s", trial->warnings, trial->warnings == 1 ? "" : "s");
     return text;
 }
 
@@ -312,6 +359,7 @@ static int print_result(
             policy_file(trial->policy), trial->warnings, trial->warnings == 1 ? "" : "s");
     }
     json_object_set(object, "warnings", checking->warnings);
+    json_object_set(object, "notes", trial->notes);
     json_object_set(object, "failures", trial->failures);
     json_object_set_new(object, "exploration", trial_to_json(trial));
     if (args->json && err != BATON_OK) {
@@ -376,7 +424,9 @@ static enum baton_err open_group(
             args->config, group != NULL ? group->name : args->group, args->lua, simulation, error);
     }
     config_free(config);
-    return err == BATON_OK ? simulation_set_policy(*simulation, args->arg[0], error) : err;
+    return err == BATON_OK
+               ? simulation_set_policy(*simulation, simulate_find_policy(args->arg[0]), error)
+               : err;
 }
 
 int command_policy_check(const struct args *args)
@@ -394,7 +444,9 @@ int command_policy_check(const struct args *args)
     }
     if (args->config == NULL) {
         override_settings(args, &bare, pair);
-        simulation_load_example(args->arg[0], args->lua, pair, bare.n_params, &simulation, &error);
+        simulation_load_example(
+            simulate_find_policy(args->arg[0]), args->lua, pair, bare.n_params, &simulation,
+            &error);
     } else if (open_group(args, &simulation, &error) == BATON_OK) {
         override_settings(args, &simulation->site, pair);
     }

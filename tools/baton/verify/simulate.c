@@ -7,6 +7,7 @@
 #include "check/readiness_facts.h"
 #include "check/report/report.h"
 #include "check/simulation.h"
+#include "engine/policy/lint/lint.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -242,26 +243,55 @@ static enum baton_err check_report_paths(const struct args *args, struct baton_e
     return BATON_OK;
 }
 
-void simulate_print_warnings(struct simulation *stage)
+static void print_warning(void *arg, const char *file, int line, const char *text)
+{
+    (void)arg;
+    fprintf(stderr, "%s:%d: warning: %s\n", file, line, text);
+}
+
+void simulate_warn_of_policy(struct simulation *stage)
 {
     struct policy *policy = NULL;
     char text[FACTS_HOOK_TEXT_MAX];
 
+    if (simulation_inspect_policy(stage, &policy, NULL) != BATON_OK) {
+        return; /* The simulation reports that error. */
+    }
+    lint_text(policy, print_warning, NULL);
+    if (stage->config != NULL &&
+        readiness_lacks_hook(stage->config->hooks_directory, policy, text, sizeof text)) {
+        print_warning(NULL, policy_file(policy), policy_definition_line(policy), text);
+    }
+    policy_free(policy);
+}
+
+void simulate_print_warnings(struct simulation *stage)
+{
     if (stage->config == NULL) {
         fprintf(
             stderr, "%s has no configuration: using two example nodes with a fence hook\n",
             stage->policy_file);
-        return;
+    } else {
+        etcd_placement_warn(stage->config, stage->group, &stage->store);
     }
-    etcd_placement_warn(stage->config, stage->group, &stage->store);
-    /* Ignore a policy that fails to load, because the simulation reports that error. */
-    if (simulation_inspect_policy(stage, &policy, NULL) == BATON_OK &&
-        readiness_lacks_hook(stage->config->hooks_directory, policy, text, sizeof text)) {
-        fprintf(
-            stderr, "%s:%d: warning: %s\n", policy_file(policy), policy_definition_line(policy),
-            text);
+    simulate_warn_of_policy(stage);
+}
+
+const char *simulate_find_policy(const char *file)
+{
+    static const char *const folders[] = {"policies", "policies/examples"};
+    static char path[4096];
+
+    for (size_t i = 0; i < 2 && strchr(file, '/') == NULL && access(file, F_OK) != 0; i++) {
+        char *folder = config_shipped_path(folders[i]);
+
+        snprintf(path, sizeof path, "%s/%s", folder, file);
+        free(folder);
+        if (access(path, F_OK) == 0) {
+            return path;
+        }
     }
-    policy_free(policy);
+    return file;
 }
 
 static bool is_lua_file(const char *file)
@@ -278,7 +308,7 @@ enum baton_err simulate_open(
         file = shipped = config_shipped_path("policies/default.lua");
     }
     if (file != NULL && is_lua_file(file)) {
-        return simulation_load_example(file, args->lua, NULL, 0, out, error);
+        return simulation_load_example(simulate_find_policy(file), args->lua, NULL, 0, out, error);
     }
     return simulation_load_config(
         file != NULL ? file : CONFIG_DEFAULT, args->group, args->lua, out, error);

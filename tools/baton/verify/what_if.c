@@ -163,6 +163,7 @@ static int simulate_here(const struct args *args, const char *file, const json_t
     json_t *report = NULL;
 
     if (simulate_open(args, file, &dry_run.simulation, &error) == BATON_OK) {
+        simulate_warn_of_policy(dry_run.simulation);
         report = dry_run_play(&dry_run, &error);
     }
     if (report != NULL && file == NULL) {

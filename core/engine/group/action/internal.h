@@ -65,7 +65,8 @@ void owner_release(struct group *g, struct group_effects *fx, const char *why);
 /* Called before an operator's resume ends a pause or a block. May refuse the resume. */
 enum baton_err owner_resume(struct group *g, struct group_effects *fx, struct baton_error *error);
 /* Notes an unplanned move at the current time. */
-void owner_count_failover(struct group *g);
+/* Appends the time of a move to a list, and drops the oldest if the list is full. */
+void owner_append_time(int64_t list[GROUP_MOVES_MAX], int *count, int64_t at_ms);
 /* Handles a node's fencing token. One of a second controller blocks the group. */
 void owner_handle_token(struct group *g, struct group_effects *fx, const struct group_event *ev);
 

@@ -111,13 +111,13 @@ static void recheck_outside_instance(struct group *g)
     }
 }
 
-void owner_count_failover(struct group *g)
+void owner_append_time(int64_t list[GROUP_MOVES_MAX], int *count, int64_t at_ms)
 {
-    if (g->n_moves == GROUP_MOVES_MAX) {
-        memmove(g->move_ms, g->move_ms + 1, sizeof g->move_ms[0] * (GROUP_MOVES_MAX - 1));
-        g->n_moves--;
+    if (*count == GROUP_MOVES_MAX) {
+        memmove(list, list + 1, sizeof list[0] * (GROUP_MOVES_MAX - 1));
+        --*count;
     }
-    g->move_ms[g->n_moves++] = g->now_ms;
+    list[(*count)++] = at_ms;
 }
 
 /* Makes the node the owner without waiting for the journal, since the start step waits anyway. */
@@ -145,8 +145,10 @@ void owner_grant(struct group *g, struct group_effects *fx)
     record->move_kind = (int)(g->intent.by_operator ? GROUP_MOVE_MANUAL : g->intent.kind);
     fencing_token_add_to_record(g, record);
     g->grant_seq = record->seq;
-    if (record->move_kind == (int)GROUP_MOVE_FAILOVER) {
-        owner_count_failover(g);
+    if (group_move_is_planned((enum group_move_kind)record->move_kind)) {
+        owner_append_time(g->planned_ms, &g->n_planned, g->now_ms);
+    } else if (record->move_kind == (int)GROUP_MOVE_FAILOVER) {
+        owner_append_time(g->move_ms, &g->n_moves, g->now_ms);
         if (from != GROUP_NOBODY) {
             failures_mark_given_up(g, from);
         }

@@ -31,6 +31,8 @@ static int64_t step_timeout_ms(const struct group *g, const struct group_step_st
                                          : timeout_start_ms(g, step->node, step->action);
     case GROUP_STEP_STOP:
         return timeout_stop_ms(g, step->node, step->action);
+    case GROUP_STEP_ASK:
+        return GROUP_HOOKS_MS;
     case GROUP_STEP_KILL:
         return KILL_MS;
     case GROUP_STEP_SYNC:

@@ -160,6 +160,32 @@ static bool fails_during_addition(struct review *r)
     return was_working && is_adding && condition_find(r->g, r->op->node, CONDITION_FAILED) >= 0;
 }
 
+/* Hooks may hold up a planned move for hours. That must delay no repair or failover, and the
+ * service must not be stopped for a target that has failed meanwhile. */
+static bool fails_during_hooks(struct review *r)
+{
+    const struct group *g = r->g;
+    const struct group_step_state *step = &r->op->step;
+    bool awaits_hooks =
+        step->kind == GROUP_STEP_ASK || (step->kind == GROUP_STEP_STOP && step->queued);
+
+    if (!awaits_hooks || !progress_is_planned(g) ||
+        g->now_ms - step->began_ms < g->rules.status_deadline_ms) {
+        return false;
+    }
+    for (int i = 0; i < g->n_nodes; i++) {
+        const struct group_node *n = &g->node[i];
+        bool is_new = n->health.since_ms >= r->op->began_ms;
+
+        if (progress_moves_node(g, i) && n->health.ok == GROUP_NO && is_new) {
+            FORMAT_TEXT(
+                r->why, "%s has failed while the move was waiting: %s", n->name, n->health.why);
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool is_fence_due(struct review *r)
 {
     FORMAT_TEXT(r->why, "%s does not answer any more", r->n->name);
@@ -223,6 +249,7 @@ static const struct {
     { is_crash_loop,           operation_abort,     NULL },
     { has_lost_requirement,    operation_abort,     NULL },
     { fails_during_addition,   operation_interrupt, "another resource has failed" },
+    { fails_during_hooks,      operation_abort,     NULL },
     { is_fence_due,            operation_interrupt, NULL },
     { is_preempted,            operation_interrupt, NULL },
     /* clang-format on */

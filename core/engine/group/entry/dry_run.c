@@ -61,7 +61,10 @@ void group_assume(struct group *group, const struct group_assumption *assumption
         failures_count_repair(group, node, assumption->remediation);
         break;
     case GROUP_ASSUME_FAILOVER:
-        owner_count_failover(group);
+        owner_append_time(group->move_ms, &group->n_moves, assumption->at_ms);
+        break;
+    case GROUP_ASSUME_PLANNED:
+        owner_append_time(group->planned_ms, &group->n_planned, assumption->at_ms);
         break;
     case GROUP_ASSUME_UNREPAIRED:
         standing_assume(group, node);

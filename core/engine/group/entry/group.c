@@ -40,6 +40,9 @@ static void restore_from_journal(struct group *g, const struct group_setup *setu
             g->move_ms[g->n_moves++] = to_monotonic_ms(setup, memory->move_wall_ms[i]);
         }
     }
+    for (int i = 0; i < memory->n_planned && !g->shadow; i++) {
+        g->planned_ms[g->n_planned++] = to_monotonic_ms(setup, memory->planned_wall_ms[i]);
+    }
     for (int i = 0; i < g->n_nodes; i++) {
         maintenance_restore(g, memory, i);
         standing_restore(g, memory, i);

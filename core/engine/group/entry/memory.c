@@ -19,13 +19,9 @@ static void replay_grant(
     struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
 {
     if (record->move_kind == (int)GROUP_MOVE_FAILOVER) {
-        if (memory->n_moves == GROUP_MOVES_MAX) {
-            memmove(
-                memory->move_wall_ms, memory->move_wall_ms + 1,
-                (GROUP_MOVES_MAX - 1) * sizeof memory->move_wall_ms[0]);
-            memory->n_moves--;
-        }
-        memory->move_wall_ms[memory->n_moves++] = wall_ms;
+        owner_append_time(memory->move_wall_ms, &memory->n_moves, wall_ms);
+    } else if (group_move_is_planned((enum group_move_kind)record->move_kind)) {
+        owner_append_time(memory->planned_wall_ms, &memory->n_planned, wall_ms);
     }
     memory->owner = record->node;
     memory->released = false;

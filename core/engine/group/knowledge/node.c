@@ -2,6 +2,7 @@
 #include "base/memory.h"
 #include "internal.h"
 
+#include <math.h>
 #include <string.h>
 
 void node_init(struct group *g, int node)
@@ -153,7 +154,11 @@ static void reset_probe(struct group *g, int node, int probe)
 {
     struct group_health *health = &g->node[node].health.probe[probe];
 
-    memset(health, 0, sizeof *health);
+    if (g->rules.probe[probe].on == GROUP_ON_ALL && group_probe_measures(&g->rules.probe[probe])) {
+        *health = (struct group_health){.value = health->value, .measured_ms = health->measured_ms};
+    } else {
+        *health = (struct group_health){0};
+    }
     health->since_ms = g->now_ms;
     health->resting = group_is_probe_inactive(g, node, probe);
 }
@@ -296,7 +301,10 @@ void node_apply_probe(struct group *g, struct group_effects *fx, const struct gr
     h->warning = ev->u.observed.warning;
     h->seen_ms = g->now_ms;
     h->latency_us = ev->u.observed.latency_us;
-    h->value = ev->u.observed.value;
+    if (!isnan(ev->u.observed.value)) {
+        h->value = ev->u.observed.value;
+        h->measured_ms = g->now_ms;
+    }
     SET_TEXT(h->detail, ev->u.observed.detail);
     needed = h->last == GROUP_OK ? rules->rise : rules->fall;
     bool is_recheck = recheck_handle_probe(g, ev->u.observed.node, ev->u.observed.probe);

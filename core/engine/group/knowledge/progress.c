@@ -53,6 +53,40 @@ bool progress_step_starts(const struct group *g)
     return step->kind == GROUP_STEP_START || repairs_service;
 }
 
+static bool lacks_address(const struct group *g, const struct group_node *n)
+{
+    for (int i = 0; i < g->rules.n_resources; i++) {
+        if (g->rules.resource[i].address &&
+            n->status.resource[i].status.state != GROUP_RESOURCE_RUNNING) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool group_step_ends_service(const struct group *g)
+{
+    const struct group_step_state *step = &g->operation.step;
+    const struct group_node *n = &g->node[step->node];
+    bool is_too_late = n->status.running == GROUP_UNSURE || n->status.shutting_down;
+
+    if (g->shadow || step->node != g->owner || is_too_late || n->failures.stops > 0) {
+        return false;
+    }
+    switch (step->kind) {
+    case GROUP_STEP_STOP:
+        return true;
+    case GROUP_STEP_START: /* The restart of a crashed service needs no stop. */
+        return progress_has_operation(g, DECISION_REPAIR) &&
+               !g->rules.resource[step->action].address;
+    case GROUP_STEP_REMEDIATION: /* not that of a share, an address or a helper */
+        return !g->rules.remediation[step->action].on_any && !lacks_address(g, n) &&
+               n->health.ok == GROUP_NO;
+    default:
+        return false;
+    }
+}
+
 /* Returns true if journal writes must not be batched, because a step waits for one. */
 bool group_awaits_journal(const struct group *group)
 {

@@ -251,5 +251,5 @@ bool group_is_notice_name(const char *event)
             return true;
         }
     }
-    return strcmp(event, "move-end") == 0; /* The hooks of three notices share this event. */
+    return strcmp(event, "move-end") == 0 || strcmp(event, "before-stop") == 0;
 }

@@ -3,10 +3,11 @@
 local text, source, file, call_line, edit_distance, globals, modules = ...
 
 local where, line, message, traceback = text:match "^([^\n]-):(%d+): ([^\n]*)(.*)"
-if not where or message:find "%(Lua: " then
+local is_warning = source == "" and not file -- It has no place, and gets only a suggestion.
+if not is_warning and (not where or message:find "%(Lua: ") then
     return
 end
-line = tonumber(line)
+line = line and tonumber(line)
 
 -- Returns the comment or string literal that begins at position `at`, or nil.
 local function match_quoted(code, at)
@@ -489,7 +490,9 @@ local function prepend_cause(cause)
     return ("%s%s (Lua: %s%s)"):format(cause, full_stop, origin, message)
 end
 
-if file and message:find "^[^%s:]+%.xml:%d+: " then
+if is_warning then
+    return add_suggestion(text)
+elseif file and message:find "^[^%s:]+%.xml:%d+: " then
     return add_suggestion(message)
 end
 local explain = file and explain_runtime_error or explain_syntax_error

@@ -1,6 +1,7 @@
 #include "engine/policy/lint/lint.h"
 
 #include "base/memory.h"
+#include "engine/policy/lint/hint.h"
 #include "engine/policy/lint/lint_internal.h"
 
 #include <assert.h>
@@ -491,12 +492,26 @@ enum baton_err lint_validate(struct policy *policy, struct baton_error *error)
                : baton_fail(error, BATON_INVALID, "%s", lint.mistake.text);
 }
 
+int lint_text(const struct policy *policy, lint_found_fn *found, void *arg)
+{
+    for (int i = 0; i < policy->n_warnings; i++) {
+        const struct host_warning *warning = &policy->warning[i];
+        char text[BATON_ERROR_TEXT_MAX];
+
+        text_copy(text, sizeof text, warning->text);
+        hint_explain_error(&(struct hint_context){.source = ""}, text, sizeof text);
+        found(arg, warning->file, warning->line, text);
+    }
+    return policy->n_warnings;
+}
+
 int lint_policy(struct policy *policy, lint_found_fn *found, void *arg)
 {
     struct lint lint = {.policy = policy, .found = found, .arg = arg};
 
     assert(policy->group == NULL);
     lint.fx = memory_calloc(1, sizeof *lint.fx);
+    lint.count = lint_text(policy, found, arg);
     vary_active_node(&lint);
     check_health_results(&lint);
     lint_check_table(&lint);

@@ -1,5 +1,4 @@
 /* Lint checks of the values in the policy's table, which run none of the policy's functions. */
-#include "base/text.h"
 #include "engine/policy/lint/lint_internal.h"
 
 #include <stdio.h>
@@ -99,34 +98,6 @@ static void check_floating_ip(struct lint *lint)
     }
 }
 
-/* Warns if the policy gives up the promise that a healthy standby takes over a service that is
- * down. */
-static void check_failover(struct lint *lint)
-{
-    const struct policy_table *table = &lint->policy->table;
-    struct host_location place = LINT_AT_TABLE;
-    char why[GROUP_TEXT_MAX] = "the policy has no transition Standby → FailingOver, so";
-
-    for (int i = 0; i < table->rules.n_transitions; i++) {
-        if (table->rules.transition[i].from == FSM_STANDBY &&
-            table->rules.transition[i].on == FSM_PROMOTE) {
-            if (table->rules.transition[i].only_waits) {
-                return;
-            }
-            place = (struct host_location){table->transition[i].file, table->transition[i].line};
-            snprintf(
-                why, sizeof why, "the guard %.180s can forbid a failover. While it does,",
-                table->transition[i].condition);
-            text_repair_utf8(why);
-        }
-    }
-    lint_warn(
-        lint, place,
-        "%s Baton only restarts a failed service in place, and raises an alarm; "
-        "`baton failover` moves it",
-        why);
-}
-
 void lint_check_table(struct lint *lint)
 {
     const struct group_rules *rules = &lint->policy->table.rules;
@@ -139,7 +110,6 @@ void lint_check_table(struct lint *lint)
             "use 2 or more");
     }
     check_floating_ip(lint);
-    check_failover(lint);
     for (i = 0; i < rules->n_probes; i++) {
         check_probe(lint, i);
     }

@@ -553,9 +553,11 @@ TEST(hooks_receive_the_kind_and_the_nodes_of_the_move)
     kill_service(0);
     sim_run_until(sim, 20000);
     ck_assert_str_eq(
-        captured.hooks, "down: failover:failover completed:failover move-end:failover up: ");
+        captured.hooks,
+        "down: before-stop:failover failover:failover completed:failover move-end:failover up: ");
     ck_assert_str_eq(
-        captured.nodes, "down:server01> failover:server01>server02 completed:server01>server02 "
+        captured.nodes, "down:server01> before-stop:server01>server02 failover:server01>server02 "
+                        "completed:server01>server02 "
                         "move-end:server01>server02 up:server01>server02 ");
     captured.hooks[0] = '\0';
     sim->veto = true;
@@ -581,9 +583,9 @@ TEST(a_failover_by_command_fires_failover_and_is_no_outage)
         BATON_OK);
     sim_run_until(sim, sim->now_ms + 5000);
     ck_assert_str_eq(
-        captured.nodes,
-        "before-move:server01>server02 failover:server01>server02 completed:server01>server02 "
-        "move-end:server01>server02 ");
+        captured.nodes, "before-move:server01>server02 before-stop:server01>server02 "
+                        "failover:server01>server02 completed:server01>server02 "
+                        "move-end:server01>server02 ");
     tear_down();
 }
 

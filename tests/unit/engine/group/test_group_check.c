@@ -231,7 +231,7 @@ TEST(full_move_history_drops_the_oldest_move)
 
     for (i = 0; i < GROUP_MOVES_MAX + 5; i++) {
         s.group->now_ms++;
-        owner_count_failover(s.group);
+        owner_append_time(s.group->move_ms, &s.group->n_moves, s.group->now_ms);
     }
     ck_assert_int_eq(s.group->n_moves, GROUP_MOVES_MAX);
     ck_assert_int_eq(s.group->move_ms[GROUP_MOVES_MAX - 1], s.group->now_ms);

@@ -80,7 +80,7 @@ static int lint_file(const char *path)
     return count;
 }
 
-static int lint_text(const char *text)
+static int lint_source(const char *text)
 {
     FILE *out = fopen(file, "w");
 
@@ -224,7 +224,7 @@ FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
 TEST_EACH(a_common_mistake_is_named_once, COUNT(mistakes))
 {
-    int count = lint_text(build_policy_text(mistakes[_i].keys));
+    int count = lint_source(build_policy_text(mistakes[_i].keys));
     const char *start = mistakes[_i].start;
 
     ck_assert_msg(count == 1, "%s\n%s", mistakes[_i].keys, warnings);
@@ -263,11 +263,11 @@ TEST(misspelt_setting_is_found)
     site.origin = &origin;
     site.n_origins = 1;
     site.n_params = 2;
-    ck_assert_int_eq(lint_text(text), -1);
-    ck_assert_msg(strstr(warnings, "baton.xml:7: set name=\"dealy\"") == warnings, "%s", warnings);
-    ck_assert_msg(strstr(warnings, "did you mean \"delay\"?") != NULL, "%s", warnings);
+    ck_assert_int_eq(lint_source(text), 1);
+    ck_assert_msg(strstr(warnings, "7: the setting dealy has no effect") != NULL, "%s", warnings);
+    ck_assert_msg(strstr(warnings, "did you mean delay?") != NULL, "%s", warnings);
     params[0].name = "delay";
-    ck_assert_msg(lint_text(text) == 0, "%s", warnings);
+    ck_assert_msg(lint_source(text) == 0, "%s", warnings);
 }
 
 TEST(milliseconds_in_a_setting_are_found_in_the_configuration)
@@ -285,7 +285,7 @@ TEST(milliseconds_in_a_setting_are_found_in_the_configuration)
 
 TEST_EACH(warning_is_reported_on_its_line, COUNT(odd))
 {
-    int count = lint_text(build_policy_text(odd[_i].keys));
+    int count = lint_source(build_policy_text(odd[_i].keys));
 
     ck_assert_msg(
         strncmp(warnings, odd[_i].place, strlen(odd[_i].place)) == 0, "not on %s\n%s",
@@ -330,7 +330,7 @@ static const char *const fine[] = {
 
 TEST_EACH(correct_policy_gets_no_warning, COUNT(fine))
 {
-    int count = lint_text(build_policy_text(fine[_i]));
+    int count = lint_source(build_policy_text(fine[_i]));
 
     ck_assert_msg(count == 0, "%s\n%s", fine[_i], warnings);
 }
@@ -390,14 +390,14 @@ TEST(same_policy_gets_the_same_warnings)
                                          "probes = { a = probe.smtp {}, b = probe.smtp {}, smtp = "
                                          "probe.smtp { fall = 1 } },");
 
-    ck_assert_int_eq(lint_text(text), 4);
+    ck_assert_int_eq(lint_source(text), 4);
     snprintf(first, sizeof first, "%s", warnings);
-    ck_assert_int_eq(lint_text(text), 4);
+    ck_assert_int_eq(lint_source(text), 4);
     ck_assert_str_eq(first, warnings);
 }
 
 TEST(single_node_causes_no_warning)
 {
     site.n_nodes = 1;
-    ck_assert_msg(lint_text(build_policy_text("")) == 0, "%s", warnings);
+    ck_assert_msg(lint_source(build_policy_text("")) == 0, "%s", warnings);
 }

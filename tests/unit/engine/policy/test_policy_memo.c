@@ -162,6 +162,7 @@ TEST_EACH(a_change_of_any_field_is_noticed, COUNT(fields))
     health->status = health->last = GROUP_OK;
     health->latency_us = 7;
     health->value = 0.5;
+    health->measured_ms = 1;
     health->run = 2;
     snprintf(health->detail, sizeof health->detail, "fine");
     node->fsm.state = FSM_STANDBY;

@@ -359,7 +359,7 @@ TEST(event_table_lists_every_notice_and_role)
         }
     }
     ck_assert_int_eq(notices, GROUP_NOTICES);
-    ck_assert_uint_eq(hooks_n_events, GROUP_NOTICES + 4);
+    ck_assert_uint_eq(hooks_n_events, GROUP_NOTICES + 5);
     ck_assert_int_eq(hooks_event_kind("blocked"), HOOKS_NOTIFY);
     ck_assert_int_eq(hooks_event_kind("before-move"), HOOKS_VETO);
     ck_assert_int_eq(hooks_event_kind("fence"), HOOKS_CONFIRM);

@@ -744,14 +744,14 @@ TEST(lint_findings_are_warnings_and_errors_with_strict)
     snprintf(words, sizeof words, "policy check %s --strict", file);
     cli_run(words);
     cli_expect_exit(1);
-    cli_expect("5 warnings, and --strict is given");
+    cli_expect("4 warnings, and --strict is given");
     snprintf(words, sizeof words, "policy check %s --strict --json", file);
     cli_run(words);
     cli_expect_exit(1);
     json = parse_json_output();
     warnings = json_object_get(json, "warnings");
     ck_assert(json_is_false(json_object_get(json, "ok")));
-    ck_assert_uint_eq(json_array_size(warnings), 5);
+    ck_assert_uint_eq(json_array_size(warnings), 4);
     ck_assert_int_eq(json_integer_value(json_object_get(json_array_get(warnings, 2), "line")), 6);
     ck_assert(json_is_null(json_object_get(json, "exploration")));
     json_decref(json);

@@ -84,9 +84,9 @@ TEST(hook_variables_match_the_event)
     write_hook("before-move", "10-tell", script);
     write_hook("flush-cache", "10-tell", script);
     run_hooks_test("transition");
-    cli_expect("/Standby/FailingOver/failover/\n");
+    cli_expect("/Standby/FailingOver/failover/127.0.0.1\n");
     run_hooks_test("before-move");
-    cli_expect("///failback/\n");
+    cli_expect("///failback/127.0.0.");
     run_hooks_test("flush-cache server02 --really");
     cli_expect_exit(0);
     cli_expect("flush-cache of mail, node server02, as user ");

@@ -118,12 +118,26 @@ uint32_t recheck_failed_probes(const struct group *g)
     uint32_t failed = group_failed_probes(g, node) | find_standing_probes(g);
 
     for (int i = 0; i < g->rules.n_probes; i++) {
-        if (!tests_service(&g->rules.probe[i]) || standing_is_tolerated(g, node, i) ||
+        bool is_tolerated = g->rules.probe[i].only_warns || standing_is_tolerated(g, node, i);
+
+        if (!tests_service(&g->rules.probe[i]) || is_tolerated ||
             g->node[node].health.probe[i].last != GROUP_FAIL) {
             failed &= ~(UINT32_C(1) << i);
         }
     }
     return failed & g->operation.recheck.probes;
+}
+
+/* Returns the probes that get time to pass. A repair of a healthy node is for a probe that only
+ * warns, such as that of a virus scanner. */
+static uint32_t find_warming_probes(const struct group *g)
+{
+    const struct group_operation *op = &g->operation;
+
+    if (op->step.kind == GROUP_STEP_REMEDIATION && g->node[op->node].health.verdict == GROUP_YES) {
+        return group_failed_probes(g, op->node) & op->recheck.probes;
+    }
+    return recheck_failed_probes(g);
 }
 
 bool recheck_advance(struct group *g, struct group_effects *fx)
@@ -137,14 +151,15 @@ bool recheck_advance(struct group *g, struct group_effects *fx)
     if (r->awaits_status || r->awaited != 0) {
         return false;
     }
-    bool may_warm_up =
-        g->now_ms < r->began_ms + WARM_UP_MS && !has_step_failed(g) && serving_runs_all(g, node);
+    bool is_whole =
+        node == g->owner ? serving_runs_all(g, node) : g->node[node].health.verdict == GROUP_YES;
+    bool may_warm_up = g->now_ms < r->began_ms + WARM_UP_MS && !has_step_failed(g) && is_whole;
 
-    if (!may_warm_up || recheck_failed_probes(g) == 0) {
+    if (!may_warm_up || find_warming_probes(g) == 0) {
         return true;
     }
     if (g->now_ms >= r->repeat_ms) {
-        run_probes(g, fx, recheck_failed_probes(g));
+        run_probes(g, fx, find_warming_probes(g));
     }
     return false;
 }

@@ -58,7 +58,7 @@ static int rank_probe(const struct group_probe_rules *rules)
     if (rules->own) {
         return 2;
     }
-    return tests_service && rules->on == GROUP_ON_OWNER;
+    return tests_service && rules->on == GROUP_ON_OWNER && !rules->only_warns;
 }
 
 /* Returns true if the probe has not run since Baton has started a part of the service with success.

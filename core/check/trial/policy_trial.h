@@ -2,8 +2,8 @@
  * It can also explore it.
  *
  * Only `baton policy check` runs a trial. It forks, and blocks up to its time limit. */
-#ifndef BATON_CHECK_POLICY_TRIAL_H
-#define BATON_CHECK_POLICY_TRIAL_H
+#ifndef BATON_CHECK_TRIAL_POLICY_TRIAL_H
+#define BATON_CHECK_TRIAL_POLICY_TRIAL_H
 
 #include "check/simulation.h"
 #include "engine/policy/lint/lint.h"
@@ -22,12 +22,14 @@ struct policy_trial_setup {
 };
 
 struct policy_trial {
-    json_t *failures;      /* see dry_run_failures */
+    json_t *failures;      /* see dry_run_failures and comparison.c */
+    json_t *notes;         /* [{ line, text }]: what is worth knowing, but may well be intended */
     struct policy *policy; /* for inspection only (see lint.h); NULL if loading failed */
     int warnings;          /* number of lint, missing-hook and skipped-simulation warnings */
     int faults;
-    bool is_unwell;  /* the simulated group is not well even without a fault */
-    bool stays_down; /* after a common failure from which the default policy recovers */
+    bool is_unwell;   /* the simulated group is not well even without a fault */
+    bool is_compared; /* with its base; a shipped policy is not */
+    bool stays_down;  /* after a failure from which the base policy recovers */
     bool explored;
     struct explore_result result; /* has a failure of any part; the rest only if `explored` */
 };

@@ -1,12 +1,12 @@
-#include "check/policy_trial.h"
+#include "check/trial/policy_trial.h"
 
 #include "base/text.h"
-#include "base/text_json.h"
-#include "check/baseline.h"
 #include "check/dry_run/dry_run.h"
 #include "check/hook_folders.h"
 #include "check/readiness_facts.h"
+#include "internal.h"
 
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -60,37 +60,171 @@ static void warn_unwell(const struct policy_trial_setup *setup, struct policy_tr
     }
 }
 
-/* Warns of each common failure that leaves the service down, but not with the default policy. */
-static void warn_still_down(const struct policy_trial_setup *setup, struct policy_trial *out)
+/* ---- The policy's own lines ---- */
+
+static void add_note(struct policy_trial *out, int line, json_t *text)
 {
-    char text[BATON_ERROR_TEXT_MAX];
-    json_t *baseline = NULL;
+    json_array_append_new(out->notes, json_pack("{s:i,s:o}", "line", line, "text", text));
+}
+
+/* Notes if the policy gives up the promise that a standby takes over a service that is down. */
+static void note_restriction(struct policy_trial *out)
+{
+    const struct policy_table *table = policy_definition(out->policy);
+    int line = policy_definition_line(out->policy);
+    char why[GROUP_TEXT_MAX] = "the policy has no transition Standby → FailingOver, so";
+
+    for (int i = 0; i < table->rules.n_transitions; i++) {
+        const struct group_transition *rules = &table->rules.transition[i];
+
+        if (rules->from != FSM_STANDBY || rules->on != FSM_PROMOTE) {
+            continue;
+        }
+        if (rules->only_waits) {
+            return;
+        }
+        if (strcmp(table->transition[i].file, policy_file(out->policy)) == 0) {
+            line = table->transition[i].line;
+        }
+        snprintf(
+            why, sizeof why, "the guard %.180s can forbid a failover. While it does,",
+            table->transition[i].condition);
+        text_repair_utf8(why);
+    }
+    add_note(
+        out, line,
+        json_sprintf("%s Baton only restarts the service in place, and raises an alarm", why));
+}
+
+/* Returns true if a line of this kind has `part` in its member `key`. */
+static bool is_in_story(const json_t *story, const char *kind, const char *key, const char *part)
+{
+    const json_t *line;
+    size_t i;
+
+    json_array_foreach(story, i, line)
+    {
+        if (strcmp(json_text_at(line, "kind"), kind) == 0 &&
+            strstr(json_text_at(line, key), part) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void note_unused(const json_t *own, const json_t *story, struct policy_trial *out)
+{
+    const struct policy_table *table = policy_definition(out->policy);
+    const json_t *repair;
+    size_t k;
+
+    for (int i = 0; i < table->rules.n_transitions; i++) {
+        const char *name = table->rules.transition[i].name, *comma = strchr(name, ',');
+        bool is_own = strcmp(table->transition[i].file, policy_file(out->policy)) == 0;
+
+        if (is_own && !is_in_story(story, "state", "policy_line", comma + 2)) {
+            add_note(
+                out, table->transition[i].line,
+                json_sprintf("the transition %.*s was never run", (int)(comma - name), name));
+        }
+    }
+    json_array_foreach(json_object_get(own, "repairs"), k, repair)
+    {
+        const char *name = json_text_at(repair, "name");
+        char heading[GROUP_NAME_MAX + 8];
+
+        snprintf(heading, sizeof heading, "%s on ", name);
+        if (!is_in_story(story, "notice", "text", heading)) {
+            add_note(
+                out, (int)json_int_at(repair, "line"),
+                json_sprintf("the repair %s was never run", name));
+        }
+    }
+}
+
+static void report_guards(
+    const struct policy_trial_setup *setup, const json_t *own, struct policy_trial *out)
+{
+    const json_t *finding;
+    size_t i;
+
+    json_array_foreach(json_object_get(own, "findings"), i, finding)
+    {
+        int line = (int)json_int_at(finding, "line");
+
+        if (json_bool_at(finding, "is_mistake")) {
+            setup->found(setup->arg, policy_file(out->policy), line, json_text_at(finding, "text"));
+            out->warnings++;
+        } else {
+            add_note(out, line, json_string(json_text_at(finding, "text")));
+        }
+    }
+}
+
+/* A guard may forbid a failover on purpose, but a health function should not hide an outage. */
+static void warn_blind_health(const struct policy_trial_setup *setup, struct policy_trial *out)
+{
     const json_t *row;
+    char text[256];
     size_t i;
 
     json_array_foreach(out->failures, i, row)
     {
-        if (!json_is_null(json_object_get(row, "serves"))) {
-            continue;
-        }
-        if (baseline == NULL) {
-            baseline =
-                baseline_play_failures(setup->simulation, &policy_definition(out->policy)->rules);
-        }
-        if (json_is_string(json_object_get(json_array_get(baseline, i), "serves"))) {
+        const json_t *cause = json_object_get(row, "cause");
+
+        if (json_is_null(json_object_get(row, "serves")) &&
+            strcmp(json_text_at(cause, "key"), "health") == 0) {
             snprintf(
                 text, sizeof text,
-                "if the %s, the service stays down (%s), but the default policy brings it back; "
-                "check the transitions, repairs and settings",
-                json_text_at(row, "failure"), json_text_at(row, "brief"));
+                "if the %s, the service stays down, because `health` replaces the default's: call "
+                "default.health(node) in it",
+                json_text_at(row, "failure"));
             setup->found(
-                setup->arg, policy_file(out->policy), policy_definition_line(out->policy), text);
+                setup->arg, policy_file(out->policy), (int)json_int_at(cause, "line"), text);
             out->warnings++;
-            out->stays_down = true;
+            return;
         }
     }
-    json_decref(baseline);
 }
+
+static bool is_shipped(const struct simulation *simulation)
+{
+    char *folder = config_shipped_path("policies");
+    char *shipped = realpath(folder, NULL), *file = realpath(simulation->policy_file, NULL);
+    bool is_inside = shipped != NULL && file != NULL && strcmp(dirname(file), shipped) == 0;
+
+    free(folder);
+    free(shipped);
+    free(file);
+    return is_inside;
+}
+
+/* Plays the failures. Returns false after an error. */
+static bool play_failures(
+    const struct policy_trial_setup *setup, struct policy_trial *out, struct baton_error *error)
+{
+    json_t *own = is_shipped(setup->simulation) ? NULL : own_parts_inspect(setup->simulation);
+    json_t *story = json_array();
+
+    report_guards(setup, own, out);
+    note_restriction(out);
+    out->failures = dry_run_failures(setup->simulation, story, error);
+    if (out->failures != NULL) {
+        warn_unwell(setup, out);
+        comparison_add_rows(setup->simulation, out->is_unwell ? NULL : own, out, story);
+    }
+    out->is_compared = out->failures != NULL && own != NULL && !out->is_unwell;
+    if (out->is_compared) {
+        comparison_add_base(setup->simulation, own, out->failures);
+        warn_blind_health(setup, out);
+        note_unused(own, story, out);
+    }
+    json_decref(story);
+    json_decref(own);
+    return out->failures != NULL;
+}
+
+/* ---- The verdict ---- */
 
 static void check_failures(struct policy_trial *out)
 {
@@ -99,12 +233,15 @@ static void check_failures(struct policy_trial *out)
 
     json_array_foreach(out->failures, i, row)
     {
+        const json_t *base = json_object_get(row, "base");
+
+        out->stays_down |= json_is_null(json_object_get(row, "serves")) && base != NULL;
         if (!out->result.failed && json_object_get(row, "why") != NULL) {
             out->result.failed = true;
             out->result.failure.kind = EXPLORE_BROKEN;
             out->result.failure.scenario = strdup(json_text_at(row, "scenario"));
             snprintf(
-                out->result.failure.text, sizeof out->result.failure.text, "if the %s: %s",
+                out->result.failure.text, sizeof out->result.failure.text, "%s: %s",
                 json_text_at(row, "failure"), json_text_at(row, "why"));
         }
     }
@@ -246,13 +383,9 @@ enum baton_err policy_trial_run(
     out->warnings = lint_policy(out->policy, setup->found, setup->arg);
     warn_missing_hooks(setup, out);
     warn_stray_hooks(*setup, out);
-    out->failures = dry_run_failures(setup->simulation, error);
-    if (out->failures == NULL) {
+    out->notes = json_array();
+    if (!play_failures(setup, out, error)) {
         return error->code;
-    }
-    warn_unwell(setup, out);
-    if (!out->is_unwell) {
-        warn_still_down(setup, out);
     }
     if (setup->faults > 0) {
         err = explore(&exploration, &out->result, error);
@@ -271,6 +404,7 @@ void policy_trial_fini(struct policy_trial *trial)
 {
     explore_result_fini(&trial->result);
     json_decref(trial->failures);
+    json_decref(trial->notes);
     policy_free(trial->policy);
 }
 

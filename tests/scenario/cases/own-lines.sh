@@ -1,0 +1,60 @@
+#!/bin/bash
+# `baton policy check` shows what the administrator's own lines do.
+# shellcheck source=tests/scenario/cases/common
+. "$(dirname "$0")/common"
+
+RESOURCES="<unit name='db.service' port='5432'/>"
+write() { configure - <<<"$1" && sed -i 's,<gateway,<fence kind="hook"/>&,' baton.xml; }
+is_strict() { "$baton" policy check policy.lua --config baton.xml --strict >output 2>&1; }
+has() { grep -qPz -- "$1" output || fail "no '$1' in: $(cat output)"; }
+passes() { write "$1" && is_strict || fail "$1: $(cat output)"; }
+fails() { write "$1" && ! is_strict || fail "$1: $(cat output)"; }
+
+fails 'return policy {
+    probes = { raid = probe.exec { command = "true", warn_only = true } },
+    transitions = { failback = { only_if = {
+        function(node) return node.state == "standby" end,
+        function() return local_time().weekday == "Sunday" end,
+        function(node) return node.name ~= "sever02" end,
+        function(node) if node.raid then return true end return false end,
+        function() return local_time().month == 12 and local_time().day == 24 end,
+        function(node) return node.attributes.site == "north" end,
+    } } },
+    remediation = { rare = { when = function(node) return node.raid.value == 7 end, run = function() return true end } },
+}'
+has ':4: warning: .*never true' && has ':5: warning: .*never true'
+has ':6: warning: .*never false' && has ':7: warning: .*never false'
+lacks ':(8|9|11): warning'
+has ':9: .*never true; the check could not vary node.attributes'
+has ':3: the transition Standby → FailingBack was never run' && has ':11: the repair rare was never run'
+has 'failback .* none within.*\n +base policy .* back to server01, 10 min.*\n +differs by +policy.lua:3, transitions.failback'
+
+passes 'return policy {
+    probes = { raid = probe.exec { command = "true" } },
+    transitions = { failback = { when = preferred_healthy_for(600) },
+        failover = { when = active_unhealthy_for(20) } },
+}'
+has 'server dies .*\n +base policy .*\n +differs by +policy.lua:4, transitions.failover'
+has 'raid fails on server01 .* server02 takes over' && has 'raid fails on all nodes .* server01 keeps serving'
+lacks 'never run'
+
+fails 'return policy { only_if = function() return group.active_node.name == "server02" end }'
+has 'batond starts.*\n +FAILED .*active_node is nil'
+
+passes 'return policy { transitions = false }'
+has 'leaves the service down where the base policy does not'
+passes 'return policy { only_if = negate(within_hours { from = "08:00", to = "18:00" }) }'
+
+# ---- Comments and strings ----
+
+SETTINGS='<set name="helper" value="x"/>' write '-- An extending policy may write web = false.
+settings.declare { imap = false }
+return policy { probes = { imap = set.imap and probe.tcp { port = 143 }, web = set.imap and probe.tcp { port = 80 },
+    helper = probe.exec { command = "systemctl is-active -- " .. param.helper } } }'
+says '^server02 serves' simulate baton.xml crash server01 && lacks warning
+SETTINGS='<set name="fail_after" value="120"/>' write '--set.fail_after
+return policy { transitions = { failover = { when = active_unhealthy_for(5) } } }'
+says '^server02 serves' simulate baton.xml crash server01 && has 'baton.xml:\d+: warning: .*fail_after has no effect'
+write 'return policy {
+    only_if = function(node) --[[ return ]] end }'
+says 'must return true or false' policy check policy.lua --config baton.xml
