@@ -120,6 +120,47 @@ function copy_steps.make_system_copy_step(ctx)
     }
 end
 
+-- Returns true if the mail folder is missing or empty, and no domain has its path there. With such a domain, an empty
+-- folder means that its disk is not mounted.
+local function is_mail_folder_unused(ctx, node)
+    local has_files, why = shared_folder.has_files(node, ctx.spec.mail_folder, { yes = "in use", no = "empty" })
+    if has_files == nil then
+        return nil, why
+    elseif has_files then
+        return false
+    end
+    return state.visit_system_files(node, ctx.spec.service_folder, function(path)
+        local name = path:match("[^/\\]*$"):lower()
+        if not name:find "^domain" then
+            return true
+        end
+        local counts, failed = edits.preview_rewrite(node, path, ctx.rules)
+        if not counts then
+            return nil, failed
+        end
+        return counts.replaced == 0
+    end)
+end
+
+-- Gives a fresh installation a mail folder with an empty spool, because a copy refuses a missing or empty source.
+local function prepare_mail_folder(ctx, node)
+    local folder = ctx.spec.mail_folder
+    local is_unused, read_error = is_mail_folder_unused(ctx, node)
+    if is_unused == nil then
+        return nil, read_error
+    elseif not is_unused then
+        return true
+    end
+    local exists, why = shared_folder.has_same_owner(node, folder, folder)
+    if exists == false then
+        exists, why = shared_folder.create_directory(node, folder, { like = ctx.spec.service_folder })
+    end
+    if not exists then
+        return exists, why
+    end
+    return shared_folder.create_directory(node, files.join(node, folder, "Spool"), { like = folder })
+end
+
 --- Returns a step that copies the mail data to the share. The last copy is repeated in every run until SmarterMail is
 --- switched to the share, as mail may have arrived. Earlier copies shorten the downtime, and reveal errors before it.
 function copy_steps.make_mail_copy_step(ctx, name, title)
@@ -166,13 +207,21 @@ function copy_steps.make_mail_copy_step(ctx, name, title)
                 error(why, 0)
             end
             local lines = { copies.get_backend(node).describe_copy(node, copy) }
-            if last then
+            if first and is_mail_folder_unused(ctx, node) then
+                table.insert(lines, 1, ("%s: an empty spool is created in %s"):format(node.name, spec.mail_folder))
+            elseif last then
                 lines[2] = ("%s: files deleted from %s are moved to .baton-replaced on %s"):format(node.name,
                     spec.mail_folder, share)
             end
             return lines
         end,
         run = function(node)
+            if first then
+                local is_ready, failed = prepare_mail_folder(ctx, node)
+                if not is_ready then
+                    return is_ready, failed
+                end
+            end
             local began = now()
             local done, why = copy_to_share(ctx, node, copy)
             ctx.copied_in = now() - began

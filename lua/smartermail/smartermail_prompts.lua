@@ -128,7 +128,7 @@ function prompts.make_late_writes_step(ctx)
             if done then
                 done, why = check_still_stopped(ctx, node)
             end
-            if done and ctx.mail and state.was_mail_copied(ctx) then
+            if done and state.was_mail_copied(ctx) then
                 done, why = check_no_late_writes(ctx, node)
             end
             ctx.is_switch_checked = done

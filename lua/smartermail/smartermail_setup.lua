@@ -1,8 +1,9 @@
 --- The steps of `baton init` and `baton migrate` for SmarterMail. They follow
 --- SmarterTools' guide "Configuring SmarterMail for Failover".
 --
--- SmarterMail's system files are copied to the Service folder of the share. A migration also copies the mail data, and
--- rewrites the paths in the system files. Tasks such as the activation of the licence are manual steps.
+-- Both commands have the same steps, because even a fresh installation has a spool. The mail data are copied to the
+-- share, and the system files to its Service folder, where their paths are rewritten. Tasks such as the activation of
+-- the licence are manual steps.
 --
 -- The switch to the share is the write of failoverConfig.xml on the primary, which comes last. Before it, the service
 -- works from the server's local disk, whatever fails. After it, the service works from the share, and nothing more is
@@ -23,7 +24,6 @@ local setup             = require "setup"
 local smartermail_files = require "smartermail_files"
 local state             = require "smartermail_state"
 local switch            = require "smartermail_switch"
-local tables            = require "tables"
 
 local smartermail_setup = {}
 
@@ -65,10 +65,32 @@ local function make_stop_step(ctx, name, on)
     return setup.make_stop_step(fields)
 end
 
--- Appends the final steps: the service is started on the standby, to activate its licence, and then on the primary.
-local function append_final_steps(ctx, list)
+local function make_steps(ctx)
     local primary, standby = ctx.primary, ctx.standby
-    local more = {
+    local list = {
+        switch.make_primary_data_step(ctx),
+        switch.make_newer_data_step(ctx),
+        prompts.make_json_warning(ctx),
+        copy_steps.make_uncopied_paths_step(ctx, "other-disks", "all mail is in the copied folders"),
+        copy_steps.make_lock_step(ctx),
+        copy_steps.make_folder_step(ctx),
+        make_stop_step(ctx, "stop-standbys", "standbys"),
+        copy_steps.make_mail_copy_step(ctx, "mail-first", "copy the mail to the share while the service runs"),
+        prompts.make_queue_review(ctx),
+        copy_steps.make_mail_copy_step(ctx, "mail-second", "copy the mail that arrived meanwhile"),
+        prompts.make_downtime_prompt(ctx),
+        make_stop_step(ctx, "stop-primary", "primary"),
+        copy_steps.make_mail_copy_step(ctx, "mail-final", "copy the rest of the mail, and check all files"),
+        copy_steps.make_system_copy_step(ctx),
+        copy_steps.make_rewrite_step(ctx),
+        copy_steps.make_uncopied_paths_step(ctx, "own-disks", "all SmarterMail data paths are on the share"),
+        switch.make_standby_step(ctx),
+        switch.make_switch_step(ctx),
+        switch.make_marker_step(ctx),
+        prompts.make_failover_prompt(ctx),
+        prompts.make_late_writes_step(ctx),
+
+        -- The service is started on the standby, to activate its licence, and then on the primary.
         setup.make_start_step(add_resources(ctx, { name = "start-standby", title = "SmarterMail on " .. standby.name,
             node = standby, unless = function() return state.is_running_from_share(ctx) end })),
         prompts.make_path_review(ctx),
@@ -84,17 +106,16 @@ local function append_final_steps(ctx, list)
         prompts.make_ports_step(ctx),
     }
     if ctx.spec.web then
-        table.insert(more, prompts.make_iis_step(ctx))
+        table.insert(list, prompts.make_iis_step(ctx))
     end
-    return tables.join(list, more)
+    return list
 end
 
--- Returns the SetupContext of `migrate` if `mail` is true, and otherwise that of `init`.
-local function new_context(spec, mail)
+local function new_context(spec, command)
     local primary = group.nodes[1]
     return {
         spec = spec,
-        mail = mail,
+        command = command,
         primary = primary,
         standby = group.nodes[2],
         share = group.share,
@@ -120,49 +141,12 @@ function smartermail_setup.steps(spec)
         local stop_timeout = r.stop_timeout or resource.DEFAULT_TIMEOUT
         spec.deadline = spec.deadline + math.max(start_timeout, stop_timeout)
     end
-    local all = new_context(spec, true)
-    local settings = new_context(spec, false)
     return {
-        init = append_final_steps(settings, {
-            switch.make_primary_data_step(settings),
-            switch.make_newer_data_step(settings),
-            prompts.make_json_warning(settings),
-            copy_steps.make_lock_step(settings),
-            copy_steps.make_folder_step(settings),
-            make_stop_step(settings, "stop", "each"),
-            copy_steps.make_system_copy_step(settings),
-            switch.make_standby_step(settings),
-            switch.make_switch_step(settings),
-            switch.make_marker_step(settings),
-            prompts.make_failover_prompt(settings),
-            prompts.make_late_writes_step(settings),
-        }),
-        migrate = append_final_steps(all, {
-            switch.make_primary_data_step(all),
-            switch.make_newer_data_step(all),
-            prompts.make_json_warning(all),
-            copy_steps.make_uncopied_paths_step(all, "other-disks", "all mail is in the copied folders"),
-            copy_steps.make_lock_step(all),
-            copy_steps.make_folder_step(all),
-            make_stop_step(all, "stop-standbys", "standbys"),
-            copy_steps.make_mail_copy_step(all, "mail-first", "copy the mail to the share while the service runs"),
-            prompts.make_queue_review(all),
-            copy_steps.make_mail_copy_step(all, "mail-second", "copy the mail that arrived meanwhile"),
-            prompts.make_downtime_prompt(all),
-            make_stop_step(all, "stop-primary", "primary"),
-            copy_steps.make_mail_copy_step(all, "mail-final", "copy the rest of the mail, and check all files"),
-            copy_steps.make_system_copy_step(all),
-            copy_steps.make_rewrite_step(all),
-            copy_steps.make_uncopied_paths_step(all, "own-disks", "all SmarterMail data paths are on the share"),
-            switch.make_standby_step(all),
-            switch.make_switch_step(all),
-            switch.make_marker_step(all),
-            prompts.make_failover_prompt(all),
-            prompts.make_late_writes_step(all),
-        }),
+        init = make_steps(new_context(spec, "init")),
+        migrate = make_steps(new_context(spec, "migrate")),
         clean = {
-            copy_steps.make_cleanup_step("share", all.share),
-            copy_steps.make_cleanup_step("settings", all.service),
+            copy_steps.make_cleanup_step("share", group.share),
+            copy_steps.make_cleanup_step("settings", smartermail_files.shared_service_path(group.nodes[1])),
             copy_steps.make_cleanup_step("old-mail", spec.mail_folder),
             copy_steps.make_cleanup_step("old-settings", spec.service_folder),
         },

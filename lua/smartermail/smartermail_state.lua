@@ -20,7 +20,7 @@ local SYSTEM_FILES = { "dat", "xml", "json" }
 ---@field primary Node
 ---@field standby Node     the first standby
 ---@field address? string  the floating addresses, formatted for a message
----@field mail boolean     true for `migrate`, which also copies the mail data
+---@field command string   "init" or "migrate", for messages
 ---@field is_unswitched? boolean  SmarterMail has JSON settings, and this run has found that it does not use the share
 ---   yet
 ---@field rules { from: string, to: string }[]  the rules that rewrite old paths to the share
@@ -89,9 +89,9 @@ function state.do_folders_overlap(node, one, other)
     return nil
 end
 
---- Returns true if this command copies the mail data: it is `migrate`, and the mail folder is not on the share.
+--- Returns true if the mail data must be copied, because the mail folder is not on the share.
 function state.copies_mail(ctx, node)
-    return ctx.mail and not state.do_folders_overlap(node, ctx.spec.mail_folder, ctx.share)
+    return not state.do_folders_overlap(node, ctx.spec.mail_folder, ctx.share)
 end
 
 --- Calls `each` for every system file that contains paths. Stops at the first failure, and returns it.
@@ -199,12 +199,10 @@ local function check_switch_intact(ctx)
     if not used then
         return used, since
     end
-    local folder = ctx.mail and ctx.spec.mail_folder or ctx.spec.service_folder
-    local command = ctx.mail and "migrate" or "init"
     return nil, ("%s: %s no longer points to %s, which was in use since %s: both disks may have new mail. To continue "
         .. "with the data on the share, set IsEnabled and SharedSystemFilesPath in that file again; to copy the data "
         .. "back to %s: baton %s --undo")
-        :format(ctx.primary.name, ctx.failover_file, ctx.service, since, folder, command)
+        :format(ctx.primary.name, ctx.failover_file, ctx.service, since, ctx.spec.mail_folder, ctx.command)
 end
 
 -- Returns true if the mail was copied to the share, or if no shared system file has a path to the old folders.
@@ -237,13 +235,13 @@ function state.uses_share(ctx)
     if ok then
         ok, why = state.has_system_files(ctx, ctx.primary)
     end
-    if ok and ctx.mail then
+    if ok then
         ok, why = is_mail_on_share(ctx)
     end
     if not ok then
         return ok, why
     end
-    ctx.in_use = ctx.mail and "mail and settings are on the share, and in use" or "the share is in use"
+    ctx.in_use = "mail and settings are on the share, and in use"
     return true, ctx.in_use
 end
 
@@ -251,6 +249,11 @@ end
 local function is_step_over(name)
     local recorded = step_state(name)
     return recorded == "done" or recorded == "skipped"
+end
+
+--- Returns true if the record is from `baton init` of version 3.0 or older, which copied only the system files.
+function state.is_old_init()
+    return step_state "system-files" ~= "none" and step_state "mail-final" == "none"
 end
 
 --- Returns true if the standby's licence step is over.

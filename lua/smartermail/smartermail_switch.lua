@@ -210,13 +210,32 @@ local function find_data_node(ctx)
     return ""
 end
 
---- Returns the step that fails if a standby has the current data.
+-- Returns a reason not to continue an old `baton init`. Its record may list the starts of the service as done, so that
+-- no step would end the new downtime.
+local function veto_old_init(ctx)
+    if not state.is_old_init() then
+        return nil
+    end
+    local used, why = state.uses_share(ctx)
+    if used == nil then
+        return why
+    elseif not used then
+        return ("an older version of baton init has left the mail and the spool in %s. To move them, first run: "
+            .. "baton init %s --undo"):format(ctx.spec.mail_folder, group.name)
+    end
+end
+
+--- Returns the step that fails if a standby has the current data, or if the record can't be continued.
 function switch.make_primary_data_step(ctx)
     local primary = ctx.primary
     return step {
         name = "who-serves", title = primary.name .. " has the data to be copied to the share", on = "primary",
         deadline = 300,
         status = function()
+            local veto = veto_old_init(ctx)
+            if veto then
+                return nil, veto
+            end
             local name, why = find_data_node(ctx)
             if not name then
                 return nil, why
@@ -226,6 +245,10 @@ function switch.make_primary_data_step(ctx)
             return true, "no other server serves"
         end,
         plan = function()
+            local veto = veto_old_init(ctx)
+            if veto then
+                error(veto, 0)
+            end
             return { "this step changes nothing" }
         end,
         run = function()

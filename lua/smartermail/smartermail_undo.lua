@@ -119,6 +119,14 @@ local function undo_rewrites(ctx, node)
     end)
 end
 
+-- Returns false if only the system files were moved to the share; nil and the reason on an error.
+local function was_mail_moved(ctx)
+    if state.is_old_init() then
+        return state.was_mail_copied(ctx)
+    end
+    return true
+end
+
 -- Copies the mail data and the system files back to the local disk. Returns the list of copies and a summary; nil or
 -- false and the reason on an error.
 local function copy_to_disk(ctx, node)
@@ -129,7 +137,11 @@ local function copy_to_disk(ctx, node)
         made[#made + 1] = what
         return done, detail
     end
-    if state.copies_mail(ctx, node) then
+    local was_moved, unread = was_mail_moved(ctx)
+    if was_moved == nil then
+        return nil, unread
+    end
+    if was_moved and state.copies_mail(ctx, node) then
         local done, why = copy_back(state.define_mail_copy(ctx, { back = true, last = true }))
         if not done then
             return done, why
@@ -144,7 +156,7 @@ local function copy_to_disk(ctx, node)
         end
     end
     local done, why = copy_back(state.define_system_copy(ctx, true))
-    if done and ctx.mail then
+    if done and was_moved then
         done, why = restore_local_paths(ctx, node)
     end
     if done and found then
@@ -194,13 +206,11 @@ local function check_undo_allowed(ctx, node, found)
     local is_copied, read_error = state.was_mail_copied(ctx)
     if is_copied == nil then
         return nil, read_error
-    elseif not ctx.mail and is_copied then
-        return false, "the mail was also moved to the share: undo that first with baton migrate --undo"
-    elseif ctx.mail and is_copied and state.do_folders_overlap(node, ctx.spec.mail_folder, ctx.share) then
+    elseif is_copied and state.do_folders_overlap(node, ctx.spec.mail_folder, ctx.share) then
         return false, ("mail_folder is %s, the share to which the mail was moved: set it to the previous folder, and "
             .. "run this again"):format(ctx.share)
     end
-    if found and ctx.mail and is_copied then
+    if found and is_copied then
         return check_local_mail(ctx, node)
     end
     return true
@@ -237,7 +247,7 @@ local function start_from_disk(ctx, node, summary)
     if not done then
         return done, why
     end
-    if ctx.mail then
+    if was_mail_moved(ctx) then
         undo_rewrites(ctx, node) -- prepares the next migration; a failure is harmless
     end
     return true, summary

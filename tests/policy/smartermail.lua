@@ -266,6 +266,7 @@ test("an undo that can't remove a copied backup reports the error", function()
     for _, name in ipairs { "is_switched", "was_mail_copied", "run_copy" } do
         stub("smartermail_state", name, true)
     end
+    stub("smartermail_state", "is_old_init", false)
     stub("smartermail_files", "read_failover_file", "<FailoverConfig/>")
     stub("smartermail_files", "list_system_files", { "/etc/mail/domainList.xml" })
     stub("file_edits", "preview_rewrite", { drives = {} })

@@ -321,8 +321,11 @@ static enum baton_err setup_load(struct setup *setup, struct baton_error *error)
     return err;
 }
 
-static void setup_fini(struct setup *setup)
+void setup_close_world(struct setup *setup)
 {
+    if (setup->base == NULL) {
+        return;
+    }
     policy_free(setup->policy);
     group_free(setup->state);
     setup_world_free(setup->world);
@@ -338,9 +341,14 @@ static void setup_fini(struct setup *setup)
     if (setup->tick != NULL) {
         event_free(setup->tick);
     }
-    if (setup->base != NULL) {
-        event_base_free(setup->base);
-    }
+    event_base_free(setup->base);
+    setup->base = NULL;
+}
+
+static void setup_fini(struct setup *setup)
+{
+    setup_close_world(setup);
+    json_decref(setup->findings);
     if (setup->folder[0] != '\0') {
         rmdir(setup->folder); /* the directory is already empty */
     }

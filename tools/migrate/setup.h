@@ -3,7 +3,7 @@
  * setup.c loads the group and asks for confirmation; setup_run.c runs the steps, and setup_undo.c
  * undoes them. setup_record.c records the state of each step, so that an interrupted run can resume
  * and --undo knows what to revert. setup_world.c tracks copies; setup_output.c prints.
- * setup_guard.c hands the group to batond.
+ * setup_guard.c hands the group to batond, and runs the preflight checks.
  *
  * The policy implements each step, and does its I/O through the world interface. A dry run uses a
  * shadow world, which drops every request that would change something. */
@@ -123,12 +123,16 @@ struct setup {
     bool stopped;               /* a signal has requested a stop */
     bool ignore_signals;        /* signals are ignored for the running step */
     int done, already;          /* steps done in this run, and found already done */
+    json_t *findings;           /* the preflight checks that did not pass; NULL if none ran */
     /* Used by setup_output.c: */
     const struct progress *shown; /* progress of the running copy, or NULL */
     const char *shown_node;
     int reported_percent;
     int64_t drawn_ms;
 };
+
+/* Frees the policy and the event loop. No step may be used afterwards. May be called twice. */
+void setup_close_world(struct setup *setup);
 
 /* Returns BATON_OK if no batond controls the group, or if the group is paused. */
 enum baton_err setup_check_unmanaged(const struct setup *setup, struct baton_error *error);
@@ -159,8 +163,8 @@ int setup_undo(struct setup *setup);
 /* Undoes one started step and records that. On failure, prints the error and returns false. */
 bool setup_undo_step(struct setup *setup, struct setup_unit *unit);
 
-/* Lets batond guard a group whose steps are all done, and prints the summary. Returns the exit
- * code. */
+/* Lets batond guard a group whose steps are all done, runs the preflight checks, and prints the
+ * summary. Closes the world. Returns the exit code. */
 int setup_begin_guarding(struct setup *setup);
 /* Marks the group in the configuration as not set up, after an undo. */
 void setup_end_guarding(const struct setup *setup);
@@ -185,6 +189,8 @@ void setup_redraw_progress(struct setup *setup); /* redraws each second, so that
 /* Prints a message that belongs to no single setup step; prints nothing with --json. */
 void setup_print_note(const struct setup *setup, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+/* Prints a preflight check that did not pass, and its advice; prints nothing with --json. */
+void setup_print_finding(const struct setup *setup, const json_t *check);
 /* Prints the final result, as an object with --json. Returns `code`. */
 int setup_print_summary(struct setup *setup, int code, const char *word, const char *format, ...)
     __attribute__((format(printf, 4, 5)));

@@ -232,6 +232,19 @@ void setup_print_note(const struct setup *setup, const char *format, ...)
     fflush(stdout);
 }
 
+void setup_print_finding(const struct setup *setup, const json_t *check)
+{
+    const char *node = json_text_at(check, "node"), *advice = json_text_at(check, "advice");
+    bool has_failed = strcmp(json_text_at(check, "outcome"), "fail") == 0;
+
+    setup_print_note(
+        setup, "%s: %s%s%s (check: %s)", has_failed ? "FAILED" : "unknown", node,
+        node[0] != '\0' ? ": " : "", json_text_at(check, "detail"), json_text_at(check, "title"));
+    if (advice[0] != '\0') {
+        setup_print_note(setup, "  do this: %s", advice);
+    }
+}
+
 int setup_print_summary(struct setup *setup, int code, const char *word, const char *format, ...)
 {
     char text[BATON_ERROR_TEXT_MAX + 256];
@@ -254,6 +267,9 @@ int setup_print_summary(struct setup *setup, int code, const char *word, const c
         "{s:b,s:s,s:s,s:i,s:i,s:i}", "ok", code == BATON_DONE, "setup", setup->name, "group",
         setup->group->name, "steps", setup->n_units, "done", setup->done, "already",
         setup->already);
+    if (setup->findings != NULL) {
+        json_object_set(object, "findings", setup->findings);
+    }
     if (code == BATON_DONE) {
         json_object_set_new(object, "text", text_to_json(text));
     } else {

@@ -90,6 +90,7 @@ existing_mail() {
     ok "the old server still starts at boot" is 'return lab.server01.services.MailService.start' Automatic
     change 'lab.server02.faults, lab.log, lab.server02.delays.pool_cancel_request = {}, {}, 3600'
     require "2: baton migrate does not wait for a pool that stops" answer_migrate
+    ok "migrate says that batond has the group" printed "batond guards mail now"
     ok "the new downtime is asked for" printed "Inform your users, then confirm"
     ok "the standby has run for its licence" has_changed "server02: service MailService Running"
     change 'lab.server02.stops_at, lab.server02.delays.pool_cancel_request = 0, 0'

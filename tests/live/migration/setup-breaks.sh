@@ -158,6 +158,7 @@ init_refuses "that violates its declared encoding" "failoverConfig.xml" < <(prin
 
 reset_servers
 lab_on server01 mount --bind -o ro $SERVICE $SERVICE
+check "init runs up to the downtime prompt" exits 1 init --yes
 check "a folder that can't be written: refused" exits 1 init --yes
 check "and says so" printed "Read-only file system"
 check "nothing of the servers was changed" servers_unchanged

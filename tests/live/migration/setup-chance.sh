@@ -200,6 +200,9 @@ run_once() { # ARGUMENT…: sets `code` to the exit status
     second_gives_up
 }
 
+# True if only the final preflight of the last run has failed, which a fault may cause.
+are_steps_done() { grep -q "the steps are done" "$LAB_DIR/out"; }
+
 # Repeats `verb` until it completes; with `broken`, only until all chosen faults have been injected.
 play() { # VERB [broken]
     local n args=()
@@ -208,7 +211,7 @@ play() { # VERB [broken]
     [ "$verb" = migrate ] || args=(--undo)
     for ((n = 0; n < tries; n++)); do
         run_once ${args[@]+"${args[@]}"}
-        if [ $code -eq 0 ]; then
+        if [ $code -eq 0 ] || are_steps_done; then
             return
         elif [ "${2-}" = broken ] && [ ${#way[@]} -eq 0 ]; then
             scenario+=" …"

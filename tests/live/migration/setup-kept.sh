@@ -36,12 +36,10 @@ mkdir "$mail/#shared" && echo 1 | tee "$mail/#shared/1" >"$mail/;top"
 set_mail_owner "$mail/#shared"
 ln -s /srv/own/etc "$mail/Domains/other-disk"
 set_mail_owner "$mail"
-check "init succeeds on a server with mail" accept_prompts init
-check "leaves the mail where it is" test ! -e "$share/Domains"
-check "then migrate, with a link to another disk" exits 1 migrate --yes
+check "init fails with a link to another disk" exits 1 init --yes
 check "the error names the link's target" printed "Domains/other-disk leads to "
 rm "$mail/Domains/other-disk"
-check "migrate succeeds without the link" accept_prompts migrate
+check "init succeeds without the link" accept_prompts init
 check "brings all mail" same_mail
 check "the paths are rewritten" cmp "$share/Service/domainlist.xml" <(domainlist $LAB_SHARE)
 

@@ -20,7 +20,7 @@ starts_no_more() { smartermail_drop_in "$1" ExecStartPre=false; }
 
 check "migrate" accept_prompts migrate
 on_server02
-check "migrate once more, after a failover" exits 0 migrate --yes
+check "migrate once more, after a failover" accept_prompts migrate
 check "server02 goes on serving" serves server02
 
 rm -r "$LAB_DIR/controller/state" "$share/.baton-share"
@@ -32,9 +32,9 @@ check "server02 is left alone" serves server02
 # ---- An undo that is impossible or interrupted ---------------------------------------------------------
 
 reset_servers
-check "init by mistake" accept_prompts init
+check "init" accept_prompts init
 check "then migrate" accept_prompts migrate
-check "init can't be undone before migrate is" exits 1 init --undo --yes
+check "migrate has nothing to undo after init" exits 1 migrate --undo --yes
 check "server01 serves all the same" serves server01
 
 reset_servers

@@ -52,9 +52,9 @@ check "server01 serves" serves server01
 check "server02 is stopped" stopped server02
 check "the next run checks server01's licence and ports" exits 1 migrate --yes
 check "the ports are bound to all addresses: not done" printed "bound to another address: 0.0.0.0:143"
-smartermail_drop_in server01 "Environment=BIND=$LAB_FLOATING" && lab_on server01 systemctl restart smartermail
+lab_each smartermail_drop_in "Environment=BIND=$LAB_FLOATING" && lab_on server01 systemctl restart smartermail
 check "with the ports bound correctly, migrate completes" exits 0 migrate --yes
-check "and says so" printed "All is done"
+check "and says so" printed "All is done, and preflight passes"
 check "batond may guard the group" not grep awaits "$config"
 list_files "$own" "$own2" "$share" >"$LAB_DIR/after"
 check "another run succeeds" exits 0 migrate --yes
@@ -66,7 +66,7 @@ check "and starts at boot" starts_at_boot
 check "batond must leave the group alone again" grep 'awaits="migrate"' "$config"
 check "the servers' files are restored exactly" servers_unchanged 'Spool|Users'
 check "server02 is stopped" stopped server02
-smartermail_drop_in server01
+lab_each smartermail_drop_in
 
 # ---- Interactive init ------------------------------------------------------------------------------
 
@@ -75,16 +75,17 @@ remember_files
 check "answering no cancels init" run_interactive 1 'n' init
 check "and says so" printed "cancelled; nothing was changed"
 check "nothing was changed" nothing_changed
-# Answers: begin; both licences; confirm the ports although they are not bound yet; then skip that step.
-check "an interactive init succeeds" run_interactive 0 'y y y y skip' init
+# Answers: begin; the downtime; both licences; confirm the ports although they are not bound yet; then skip that step.
+check "an interactive init fails its preflight" run_interactive 1 'y y y y y skip' init
+check "init has named the failed check" printed "FAILED: server01: bound to another address"
 check "init has prompted for the manual step" printed "Done? [y/N/skip]"
 check "init has reported that the step is not done" printed "Not done yet: bound to another address"
 check "server01 serves" serves server01
 check "server02 is stopped" stopped server02
-check "the system files are on the share" cmp "$etc/domainlist.xml" \
-    "$share/Service/domainlist.xml"
-check "mail data stay where they were" test ! -e "$share/Domains"
+check "the paths are rewritten" cmp "$share/Service/domainlist.xml" <(domainlist $LAB_SHARE)
+check "the mail data are on the share" same_mail
 check "both have the same failoverConfig.xml" cmp {"$own","$own2"}/etc/smartermail/failoverConfig.xml
+lab_each smartermail_drop_in "Environment=BIND=$LAB_FLOATING" && lab_on server01 systemctl restart smartermail
 check "as JSON: nothing is left" exits 0 init --yes --json
 check "the JSON has one object per line, and a summary last" jq -es 'last | .ok and .done == 0 and .steps == .already' "$LAB_DIR/last"
 check "a dry run of the undo succeeds" exits 0 init --undo --dry-run
@@ -93,6 +94,16 @@ check "the undo of init succeeds" exits 0 init --undo --yes
 check "the servers are as before" servers_unchanged
 check "files copied to the share stay there" test -e "$share/Service/domainlist.xml"
 check ".baton-share is removed" test ! -e "$share/.baton-share"
+lab_each smartermail_drop_in
+
+# A fresh installation has neither domains nor a mail folder.
+reset_servers
+stop_servers
+rm -r "$mail" "$etc/Settings/domains.json"
+echo '<domains/>' >"$etc/domainlist.xml"
+check "init of a fresh installation runs up to the downtime prompt" exits 1 init --yes
+check "and says why" printed "the downtime begins"
+check "the share has a spool of the service's user" test "$(stat -c %u "$share/Spool")" = $MAIL_OWNER
 
 # A large copy on a terminal shows a progress bar.
 reset_servers

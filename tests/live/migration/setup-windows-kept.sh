@@ -39,8 +39,6 @@ ok "the share matches the source" is "$SAME_MAIL" 28
 
 fresh
 ok "init succeeds on a server with mail" accept_prompts init
-ok "leaves the mail where it is" is 'return at(S .. "\\Spool\\1.eml")' nil
-ok "then migrate" accept_prompts migrate
 ok "brings all mail" is "$SAME_MAIL" 53
 ok "the paths are rewritten" is 'return at(S .. "\\Service\\domainlist.xml") == domainlist(S, "\\")' true
 ok "server01 serves" serves server01

@@ -94,12 +94,12 @@ change 'lab.server02.bindings = nil
 ok "a new path to a local disk stops the migration" ends 1 migrate --yes
 ok "the error names that path" printed 'D:\More\e.test: move the data to \\NAS01\SmarterMail and correct the path'
 change 'share.files[(S .. "\\Service\\new.json"):lower()] = nil'
-ok "with everything correct, migrate completes" ends 0 migrate --yes
-ok "and says so" printed "All is done"
+ok "with everything correct, migrate reaches its preflight" ends 1 migrate --yes
+ok "and says so" steps_are_done
 ok "nothing is left open, and the service never ran on both hosts" clean_hosts
 lua 'return all()' >"$work/after"
-ok "another run succeeds" ends 0 migrate --yes
-ok "nothing is left to do" printed "There is nothing left to do"
+ok "another run repeats the preflight" ends 1 migrate --yes
+ok "no step is left" steps_are_done
 ok "and nothing was done" is_as "$work/after"
 
 ok "the undo succeeds" ends 0 migrate --undo --yes
@@ -125,16 +125,18 @@ ok "the dry run changed nothing" is_as "$work/before"
 ok "answering no cancels init" with_person 1 'n\n' init
 ok "and nothing was changed" is_as "$work/before"
 change 'lab.server01.ports = { { address = "0.0.0.0", port = 25 } }'
-ok "an interactive init succeeds" with_person 0 'y\ny\ny\ny\nskip\n' init
+ok "an interactive init reaches its preflight" with_person 1 'y\ny\ny\ny\ny\nskip\n' init
+ok "init has done all steps" steps_are_done
 ok "init has reported that the step is not done" printed "Not done yet: bound to another address: 0.0.0.0:25"
 ok "server01 serves" serves server01
 ok "server02 is stopped" stopped server02
-ok "the system files are on the share, as they were" is \
-    'return at(S .. "\\Service\\domainlist.xml") == domainlist(M) and at(S .. "\\Service\\users.DAT") == at(P .. "\\users.DAT")' true
-ok "mail data stay where they were" is 'return at(S .. "\\Spool\\1.eml")' nil
+ok "the system files are on the share, with new paths" is \
+    'return at(S .. "\\Service\\domainlist.xml") == domainlist(S, "\\") and at(S .. "\\Service\\users.DAT") == at(P .. "\\users.DAT")' true
+ok "the mail data are on the share" is "$SAME_MAIL" 53
 ok "both have the same failoverConfig.xml" is \
     'return at(P .. "\\failoverConfig.xml") == at(P .. "\\failoverConfig.xml", lab.server02)' true
-ok "as JSON: nothing is left" ends 0 init --yes --json
+ok "as JSON: the preflight fails again" ends 1 init --yes --json
+ok "as JSON: no step is left, and the check is named" jq -es 'last | .done == 0 and any(.findings[]; .name == "ports")' "$work/last"
 ok "the undo of init succeeds" ends 0 init --undo --yes
 ok "the servers are as before" is_as "$work/before.hosts" hosts
 ok "nothing is left open, and the service never ran on both hosts" clean_hosts

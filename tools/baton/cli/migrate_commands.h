@@ -8,7 +8,8 @@
     "Needs no batond. Refused while batond controls the group, unless it is paused.\n"             \
     "The policy defines the steps. Each finished step is recorded, so a run that was\n"            \
     "stopped can be continued. Exits with 1 if a step fails, or if it waits for a\n"               \
-    "person and there is no terminal.\n"
+    "person and there is no terminal. After the last step it runs the checks of\n"                 \
+    "`baton preflight`, and exits with 1 if they do not pass.\n"
 
 #define COMMAND_INIT(run)                                                                          \
     {"init",                                                                                       \

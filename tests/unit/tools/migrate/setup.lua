@@ -96,10 +96,21 @@ local never = require("resource").new {
     status = function() return "stopped" end,
 }
 
+-- Replaces a built-in check, because server02 does not exist. The check fails if SHARE/no-NAME exists.
+local function make_check(name, on)
+    return check { name = name, on = on, advice = "remove no-" .. name, run = function()
+        return sh('test ! -e "$1"', path("no-" .. name)).ok, "a file decides"
+    end }
+end
+
 require("settings").declare { every = 3600 }
 return policy {
     extends = false,
     resources = { never },
+    checks = {
+        make_check "reached", make_check "clock", make_check "share", make_check "probes",
+        make_check("share-same", "group"),
+    },
     init = steps,
     migrate = param.migrate and { make_marker_step "one" } or nil,
 }

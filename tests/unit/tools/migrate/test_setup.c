@@ -27,7 +27,7 @@ static void write_config(const char *sets)
         "<policy file=\"" SOURCE_DIR "/tests/unit/tools/migrate/setup.lua\">%s</policy>\n"
         "<node name=\"server01\" address=\"127.0.0.1\" priority=\"1\"><local/></node>\n"
         "<node name=\"server02\" address=\"127.0.0.2\" priority=\"2\"><ssh port=\"1\"/></node>\n"
-        "</group></baton>\n",
+        "<fencing-tokens keep=\"no\"/></group></baton>\n",
         cli_path(""), sets);
     cli_write_file("baton.xml", text);
 }
@@ -150,7 +150,7 @@ TEST(init_resumes_where_it_stopped_until_all_is_done)
     cli_run(cli_add_config("init mail --yes"));
     cli_expect_exit(0);
     cli_expect("done         5/7 told to be done: confirmed by you\n");
-    cli_expect("All is done. Now let batond guard mail");
+    cli_expect("All is done, and preflight passes.\nNow let batond guard mail");
     assert_step_log("do one\ndo two\ndo copy\ndo bare\ndo last\n");
     cli_run(cli_add_config("init mail")); /* nothing to begin: it needs no yes */
     cli_expect_exit(0);
@@ -162,6 +162,44 @@ TEST(init_resumes_where_it_stopped_until_all_is_done)
 }
 
 #define ONLY_MARKER_STEPS "<set name=\"without\" value=\"copy seen told\"/>"
+
+static void await_migration(void)
+{
+    const char *config = cli_read_file("baton.xml");
+    const char *rest = strstr(config, "name=\"mail\"");
+    char text[2048];
+
+    snprintf(text, sizeof text, "%.*sawaits=\"migrate\" %s", (int)(rest - config), config, rest);
+    cli_write_file("baton.xml", text);
+}
+
+TEST(failed_check_is_reported_and_batond_gets_the_group)
+{
+    write_config(ONLY_MARKER_STEPS "<set name=\"migrate\" value=\"yes\"/>");
+    await_migration();
+    cli_write_file("share/no-clock", "");
+    cli_run(cli_add_config("init mail --yes"));
+    cli_expect_exit(1);
+    cli_expect("FAILED: server02: a file decides (check: clock)\n  do this: remove no-clock\n");
+    cli_expect("Now let batond guard mail");
+    cli_expect("To check again: baton preflight mail");
+    ck_assert_ptr_null(strstr(cli_read_file("baton.xml"), "awaits"));
+    cli_run(cli_add_config("init mail --json"));
+    cli_expect_exit(1);
+    cli_expect("\"findings\":[{\"name\":\"clock\"");
+    cli_expect("\"code\":\"preflight\"");
+}
+
+TEST(init_without_the_steps_of_migrate_does_not_replace_it)
+{
+    write_config("<set name=\"without\" value=\"one copy seen told\"/><set name=\"migrate\" "
+                 "value=\"yes\"/>");
+    await_migration();
+    cli_run(cli_add_config("init mail --yes"));
+    cli_expect_exit(0);
+    cli_expect("Next: baton migrate mail");
+    ck_assert_ptr_nonnull(strstr(cli_read_file("baton.xml"), "awaits"));
+}
 
 TEST(step_that_was_already_satisfied_is_skipped_and_not_undone)
 {
@@ -469,7 +507,7 @@ TEST(manual_step_is_verified_after_confirmation)
     cli_expect("\033[32m✓  1/7 the mark one\033[0m: made");
     cli_expect("░");
     cli_expect("–  5/7 told to be done\033[0m: skipped");
-    cli_expect("All is done.");
+    cli_expect("All is done, and preflight passes.");
     assert_step_log("do one\ndo two\ndo copy\ndo bare\ndo last\n");
 }
 
@@ -524,6 +562,7 @@ TEST(a_daemon_that_controls_the_group_is_paused_first)
     run_baton_command("pause mail");
     cli_run(cli_add_config("init mail --yes"));
     cli_expect_exit(0);
+    cli_expect("Now let batond guard mail: baton resume mail");
     run_baton_command("resume mail");
     cli_run(cli_add_config("init mail --undo --yes"));
     cli_expect_exit(1);

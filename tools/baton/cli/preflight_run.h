@@ -1,0 +1,18 @@
+/* Runs the preflight checks, for baton and baton-migrate.
+ *
+ * The result is the JSON that --json prints: {"ok","groups":[{"group","ok","at","checks":[…]}]},
+ * see control_json_readiness. */
+#ifndef BATON_CLI_PREFLIGHT_RUN_H
+#define BATON_CLI_PREFLIGHT_RUN_H
+
+#include "baton.h"
+
+struct context;
+
+/* Runs all checks. If a signal interrupts them, prints an error and returns NULL. */
+json_t *preflight_run(const struct args *args, struct context *context);
+
+/* Returns true for a check that has not passed, but fails nothing: a missing or old drill. */
+bool preflight_is_advice(const json_t *check);
+
+#endif
