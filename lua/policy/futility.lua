@@ -297,7 +297,9 @@ function futility.explain_service_restart(list, node, i, name)
         local runs = other.running ~= nil and list:get_state(other, i) == "running"
         return runs and observed.last == "failed" and is_answer
     end
-    if is_true_everywhere(name, fails_alike) then
+    -- The common cause may have ended, and left this service broken. So the active node is restarted now and then.
+    local is_overdue = node.owns_group and node[name].failed and node[name].since_for >= list.settings.restarts_within
+    if not is_overdue and is_true_everywhere(name, fails_alike) then
         return ("%s fails on all servers alike, so a restart would not help"):format(name)
     elseif node[name].latency >= futility.HANG then -- The service may be waiting for the file server.
         return (futility.find_outage(list, list.shared_requirements))

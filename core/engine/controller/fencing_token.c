@@ -8,11 +8,30 @@
 
 static void start_check(struct controller *c, int node, bool write);
 
+/* Runs the step that has waited for a token. If a status check of another node has seen a resource
+ * meanwhile, a start waits for the end of that check too. */
+static void run_step(void *arg, uint64_t request, const struct world_result *result)
+{
+    struct controller *c = arg;
+    struct group_event event = controller_make_event(c, GROUP_EV_TICK);
+    unsigned others = ~(1u << c->fencing_tokens.step.node);
+
+    (void)request;
+    (void)result;
+    c->step.request = 0;
+    policy_add_evidence(c->policy, &event);
+    if (c->step.kind == GROUP_STEP_START && (event.sightings & others) != 0) {
+        c->step.request = controller_start_timer(c, CONTROLLER_POLL_MS, run_step, c);
+    } else {
+        executor_run_step(c, &c->fencing_tokens.step.effect);
+    }
+}
+
 static void resume_step(struct controller *c, int node)
 {
     if (c->fencing_tokens.step.waits && c->fencing_tokens.step.node == node) {
         c->fencing_tokens.step.waits = false;
-        executor_run_step(c, &c->fencing_tokens.step.effect);
+        run_step(c, 0, NULL);
     }
 }
 

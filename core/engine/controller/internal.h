@@ -36,8 +36,9 @@
 #define CONTROLLER_HEARTBEAT_SAMPLE 10    /* one in this many good heartbeats is reported */
 #define CONTROLLER_SAMPLE_MS        10000 /* journal interval for unchanged probe results */
 #define CONTROLLER_KEPT_MS          5000  /* minimum interval between writes of kept values */
-#define CONTROLLER_STALL_MS         2000  /* a timer this late means that the process stalled */
-#define CONTROLLER_STATUS_CHECK     (-1)  /* probe index that stands for the status check */
+#define CONTROLLER_POLL_MS          20   /* while a step waits for something that causes no event */
+#define CONTROLLER_STALL_MS         2000 /* a timer this late means that the process stalled */
+#define CONTROLLER_STATUS_CHECK     (-1) /* probe index that stands for the status check */
 
 /* Scheduling state of one probe, or of the status check, on one node. */
 struct schedule_slot {

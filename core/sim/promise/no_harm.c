@@ -93,6 +93,9 @@ static enum promise_price find_price(const struct promise *p, const struct promi
     if (is_cut_off(p, step)) {
         return PROMISE_CUT_OFF;
     }
+    if (n->worked_on.holds && n->can.up_ms <= p->running.since_ms && !n->can.has_job) {
+        return PROMISE_UNSEEN_START;
+    }
     return PROMISE_PRICES;
 }
 

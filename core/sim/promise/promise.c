@@ -15,6 +15,7 @@ const char *promise_price_name(enum promise_price price)
         [PROMISE_REPAIRED_STANDBY] = "repaired standby", [PROMISE_LONG_START] = "long start",
         [PROMISE_ENDED_FAULT] = "ended fault",           [PROMISE_CUT_OFF] = "cut off",
         [PROMISE_SELF_FENCED] = "expired lease",         [PROMISE_HIDDEN_PORTS] = "blocked port",
+        [PROMISE_UNSEEN_START] = "unseen start",
     };
 
     return names[price];

@@ -24,6 +24,7 @@ enum promise_kind {
 enum promise_price {
     PROMISE_REPAIRED_STANDBY = 0,
     PROMISE_LONG_START,
+    PROMISE_UNSEEN_START,
     PROMISE_ENDED_FAULT,
     PROMISE_CUT_OFF,
     PROMISE_SELF_FENCED,

@@ -367,6 +367,17 @@ void belief_apply_stop(
     node_reset_probes(g, node);
 }
 
+static bool has_running_resource(const struct group *g, const struct group_node *n)
+{
+    for (int i = 0; i < g->rules.n_resources; i++) {
+        if (g->rules.resource[i].exclusive &&
+            n->status.resource[i].status.state == GROUP_RESOURCE_RUNNING) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void belief_apply_shutdown(struct group *g, struct group_effects *fx, int node, const char *boot)
 {
     const struct group_node *n = &g->node[node];
@@ -378,8 +389,10 @@ void belief_apply_shutdown(struct group *g, struct group_effects *fx, int node, 
         n->status.belief == GROUP_MAY_RUN && n->status.belief_scope == hash_boot(boot);
     bool has_other_work =
         progress_is_on_node(g, node) && !progress_has_operation(g, DECISION_FENCE);
+    /* An address that was being added may have arrived after the node's own stop. */
+    bool is_refuted = n->status.shutting_down && has_running_resource(g, n);
 
-    if (g->wanted == GROUP_WANT_PAUSED || has_other_work) {
+    if (g->wanted == GROUP_WANT_PAUSED || has_other_work || is_refuted) {
         return;
     }
     if (is_gone && has_missed_status && is_last_boot) {
