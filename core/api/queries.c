@@ -1,5 +1,6 @@
 /* Handlers of the read-only requests. */
 #include "api/command.h"
+#include "api/pool/roster.h"
 #include "api/status/collect.h"
 #include "api/status/fsm_json.h"
 
@@ -60,11 +61,16 @@ static void on_history_rows(void *arg, json_t *rows, const struct baton_error *f
     if (failed != NULL) {
         control_send_failure(client, failed);
         json_decref(rows);
-    } else if (json_is_array(rows)) {
-        control_send_ok(client, json_pack("{s:o}", "rows", rows));
-    } else {
-        control_send_ok(client, rows);
+        return;
     }
+
+    const struct roster *roster = client->control->setup.roster;
+    json_t *answer = json_is_array(rows) ? json_pack("{s:o}", "rows", rows) : rows;
+
+    if (roster != NULL && json_object_get(answer, "incident") == NULL) {
+        json_object_set_new(answer, "elsewhere", roster_list_journals(roster));
+    }
+    control_send_ok(client, answer);
 }
 
 static void query_journal(

@@ -11,6 +11,7 @@
 #include <uthash.h>
 
 #define CACHE_MS     10000 /* cache lifetime of etcd's status report or of a DNS lookup */
+#define FRESH_MS     500   /* lifetime of a report on which a fence relies */
 #define FULL_PERCENT 80    /* etcd's space quota check fails from this usage on */
 /* Revision counts above which etcd is assumed to have no automatic compaction. */
 #define HISTORY_MAX_NEVER_COMPACTED 1000
@@ -29,8 +30,11 @@ struct name {
 struct etcd_health {
     struct world *world;
     struct store_survey *survey; /* running query of etcd's state, or NULL */
+    bool tries_access;
     int64_t surveyed_ms;
+    int64_t reported_ms;
     struct etcd_report report;
+    struct etcd_report listed; /* the last report that had the members */
     struct name *names;
 };
 
@@ -100,8 +104,7 @@ static void check_endpoints(
     }
 }
 
-/* Checks that etcd keeps its majority if any one node dies. Members on the group's nodes never
- * count as down, because a dead node is reported separately. */
+/* Checks that etcd keeps its majority if any one node dies, and that no member is down. */
 static void check_quorum(
     const struct etcd_report *report, const struct placement *placement,
     struct readiness_fact_result *result)
@@ -114,13 +117,14 @@ static void check_quorum(
         node = find_member_node(report, &report->member[i], placement);
         if (node != GROUP_NOBODY) {
             store.on_node[node]++;
-        } else if (is_member_down(report, &report->member[i])) {
+        }
+        if (is_member_down(report, &report->member[i])) {
             down = &report->member[i];
             n_down++;
         }
     }
     result->outcome = GROUP_FAIL;
-    if ((node = etcd_placement_find_critical(&store, 0)) != GROUP_NOBODY) {
+    if ((node = etcd_placement_find_critical(&store)) != GROUP_NOBODY) {
         SET_TEXT(
             result->detail,
             "if %s dies, etcd loses its majority and no node can take over: %s has %d of %d etcd "
@@ -128,13 +132,12 @@ static void check_quorum(
             placement->site->node[node].name, placement->site->node[node].name, store.on_node[node],
             store.n_members);
         SET_TEXT(result->advice, "run three etcd members on three machines; see baton-pool(7)");
-    } else if (
-        down != NULL && (node = etcd_placement_find_critical(&store, n_down)) != GROUP_NOBODY) {
+    } else if (down != NULL) {
+        bool is_last_reserve = 2 * (n_down + 1) >= report->n_members;
+
         SET_TEXT(
-            result->detail,
-            "if %s dies, etcd loses its majority and no node can take over: the etcd member %s "
-            "does not answer",
-            placement->site->node[node].name, down->name);
+            result->detail, "the etcd member %s does not answer%s", down->name,
+            is_last_reserve ? ": if another one fails, nothing is repaired or moved" : "");
         SET_TEXT(result->advice, "start etcd at %s, or repair the network to it", down->url[0]);
     } else if (report->n_members > 0) {
         result->outcome = GROUP_OK;
@@ -147,6 +150,51 @@ static void check_quorum(
         SET_TEXT(result->detail, "etcd has not listed its members: %.200s", report->error);
         SET_TEXT(result->advice, "check that etcd is running: etcdctl member list");
         check_endpoints(report, placement, result);
+    }
+}
+
+enum group_answer etcd_health_weigh_node(
+    const struct etcd_report *listed, const struct etcd_report *answers,
+    const struct placement *placement, int node)
+{
+    int members_here = 0, up_here = 0, up_elsewhere = 0;
+
+    for (int i = 0; i < listed->n_members; i++) {
+        bool is_up = !is_member_down(answers, &listed->member[i]);
+
+        if (find_member_node(listed, &listed->member[i], placement) == node) {
+            members_here++;
+            up_here += is_up;
+        } else {
+            up_elsewhere += is_up;
+        }
+    }
+    if (members_here == 0 || 2 * up_elsewhere > listed->n_members) {
+        return GROUP_NO;
+    }
+    return up_here > 0 ? GROUP_YES : GROUP_UNSURE;
+}
+
+/* ---- Access --------------------------------------------------------------------------------- */
+
+static void check_access(const struct etcd_report *report, struct readiness_fact_result *result)
+{
+    result->outcome = GROUP_UNKNOWN;
+    SET_TEXT(result->detail, "no endpoint of etcd has answered");
+    SET_TEXT(result->advice, "start each etcd member with --client-cert-auth; see baton-pool(7)");
+    for (int i = 0; i < report->n_servers; i++) {
+        if (report->server[i].is_open) {
+            result->outcome = GROUP_FAIL;
+            SET_TEXT(
+                result->detail,
+                "%.100s accepts a client without credentials, who could become root on all nodes",
+                report->server[i].url);
+            return;
+        }
+        if (!report->server[i].silent) {
+            result->outcome = GROUP_OK;
+            SET_TEXT(result->detail, "a read without credentials was refused");
+        }
     }
 }
 
@@ -181,7 +229,7 @@ static void check_quota(const struct etcd_report *report, struct readiness_fact_
         result->outcome = GROUP_FAIL;
         SET_TEXT(
             result->detail,
-            "etcd is full (alarm NOSPACE) and accepts no writes, so no node can take over");
+            "etcd is full (alarm NOSPACE) and accepts no writes, so nothing is repaired or moved");
     } else if (fullest == NULL) {
         report_missing_metrics(result);
     } else {
@@ -241,6 +289,8 @@ void etcd_health_evaluate(
         check_quorum(report, placement, result);
     } else if (fact == READINESS_ETCD_SPACE) {
         check_quota(report, result);
+    } else if (fact == READINESS_ETCD_ACCESS) {
+        check_access(report, result);
     } else {
         check_compaction(report, result);
     }
@@ -292,6 +342,10 @@ static void on_report(void *arg, const struct etcd_report *report)
 
     health->survey = NULL;
     health->report = *report;
+    health->reported_ms = world_now_ms(health->world);
+    if (report->n_members > 0) {
+        health->listed = *report;
+    }
     for (int i = 0; first && i < config->n_groups; i++) {
         struct site site = {0};
         struct placement placement = {&site, resolve_cached, health};
@@ -306,6 +360,41 @@ static void start_query(struct etcd_health *health)
 {
     health->surveyed_ms = world_now_ms(health->world);
     health->survey = store_survey_start(live_from_world(health->world), on_report, health);
+    if (health->tries_access) {
+        store_survey_try_anonymous(health->survey);
+    }
+}
+
+static void refresh_report(struct etcd_health *health)
+{
+    if (health->survey == NULL && world_now_ms(health->world) - health->surveyed_ms >= CACHE_MS) {
+        start_query(health);
+    }
+}
+
+bool etcd_health_is_full(struct etcd_health *health)
+{
+    refresh_report(health);
+    return health->report.no_space;
+}
+
+enum group_answer etcd_health_needs_node(
+    struct etcd_health *health, const struct site *site, int node)
+{
+    struct placement placement = {site, resolve_cached, health};
+    enum group_answer answer;
+
+    if (world_now_ms(health->world) - health->reported_ms < FRESH_MS) {
+        /* If the node's own member is silent too, this controller's lease does not rest on it. */
+        answer = etcd_health_weigh_node(&health->listed, &health->report, &placement, node);
+        return answer == GROUP_YES ? GROUP_YES : GROUP_NO;
+    }
+    if (health->survey == NULL) {
+        start_query(health);
+    }
+    answer = etcd_health_weigh_node(
+        &health->listed, store_survey_peek(health->survey), &placement, node);
+    return answer == GROUP_NO ? GROUP_NO : GROUP_UNSURE;
 }
 
 void etcd_health_check(
@@ -315,9 +404,7 @@ void etcd_health_check(
     struct placement placement = {site, resolve_cached, health};
 
     etcd_health_evaluate(&health->report, fact, &placement, result);
-    if (health->survey == NULL && world_now_ms(health->world) - health->surveyed_ms >= CACHE_MS) {
-        start_query(health);
-    }
+    refresh_report(health);
 }
 
 bool etcd_health_is_pending(const struct etcd_health *health)
@@ -334,7 +421,8 @@ bool etcd_health_is_pending(const struct etcd_health *health)
     return health->survey != NULL;
 }
 
-struct etcd_health *etcd_health_new(const struct config *config, struct world *live)
+struct etcd_health *etcd_health_new(
+    const struct config *config, struct world *live, bool tries_access)
 {
     struct etcd_health *health;
 
@@ -344,6 +432,7 @@ struct etcd_health *etcd_health_new(const struct config *config, struct world *l
     health = calloc(1, sizeof *health);
     health->world = live;
     SET_TEXT(health->report.error, "no answer yet");
+    health->tries_access = tries_access;
     start_query(health);
     return health;
 }

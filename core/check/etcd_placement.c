@@ -154,10 +154,10 @@ struct run_store etcd_placement_count(
     return store;
 }
 
-int etcd_placement_find_critical(const struct run_store *store, int n_down)
+int etcd_placement_find_critical(const struct run_store *store)
 {
     for (int i = 0; i < GROUP_NODES_MAX; i++) {
-        if (store->on_node[i] > 0 && 2 * (store->on_node[i] + n_down) >= store->n_members) {
+        if (store->on_node[i] > 0 && 2 * store->on_node[i] >= store->n_members) {
             return i;
         }
     }
@@ -189,7 +189,7 @@ struct run_store etcd_placement_from_config(
 void etcd_placement_warn(
     const struct config *config, const struct config_group *group, const struct run_store *store)
 {
-    int node = etcd_placement_find_critical(store, 0);
+    int node = etcd_placement_find_critical(store);
 
     if (node == GROUP_NOBODY) {
         return;

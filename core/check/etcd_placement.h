@@ -38,9 +38,8 @@ int etcd_placement_find_url(const struct placement *placement, const char *url);
 struct run_store etcd_placement_count(
     const struct placement *placement, int n_endpoints, const char *const *endpoint);
 
-/* Returns the first node whose failure would cost etcd its majority, given that `n_down` members
- * outside the nodes are down as well. Returns GROUP_NOBODY if there is no such node. */
-int etcd_placement_find_critical(const struct run_store *store, int n_down);
+/* Returns the first node whose failure would cost etcd its majority, or GROUP_NOBODY. */
+int etcd_placement_find_critical(const struct run_store *store);
 
 /* Counts the etcd members per node from the configured endpoints, without contacting etcd. Returns
  * all zero if no etcd is configured. Blocks during DNS lookups. */

@@ -16,6 +16,7 @@ local WRITE_DELAY = 2    -- seconds for which a write may still be in flight
 local RENEWALS    = 5    -- renewals per lease period
 local TIMEOUT     = 15   -- seconds for a request that accesses the share
 local ARM_AGAIN   = 20   -- seconds until the next attempt after a node has refused to arm self-fencing
+local SAVE_EVERY  = 2    -- seconds of a fence's wait that the next controller may have to repeat
 
 local UNKILLABLE = "a resource has survived a kill, and self-fencing on Windows can only kill, not reset"
 
@@ -28,6 +29,8 @@ local UNKILLABLE = "a resource has survived a kill, and self-fencing on Windows 
 ---@field is_armed boolean    every resource started or seen on the node is sure to end when this lease expires
 ---@field is_revoked boolean  the newest lease number is withdrawn: it is not sent to the node again, and not renewed
 ---   while a fence may rely on its expiry
+---@field wait? { number: integer, grant: integer, left: integer }  a confirmed revocation of that grant, and at most
+---   how many milliseconds of the wait for its expiry remain
 
 ---@class SelfFence
 ---@field level Action
@@ -71,8 +74,17 @@ local function newest_lease_number(lease)
     return lease.grants[#lease.grants]
 end
 
+-- The first call continues the wait of the previous controller.
 function SelfFence:get_lease(node)
-    return self.list:get_start_record().leases[node.name]
+    local lease = self.list:get_start_record().leases[node.name]
+    local state = self.nodes[node]
+    local wait = not state.is_restored and lease and lease.wait
+    state.is_restored = true
+    if wait and lease.is_revoked and lease.is_armed and wait.grant == newest_lease_number(lease) then
+        state.attempt = { number = wait.number, grant = wait.grant, ends = now() + wait.left / 1000 }
+        state.is_wait_saved = true
+    end
+    return lease
 end
 
 -- Returns a number for a new lease or a revocation attempt. It is based on the wall time, so it rises even after a lost
@@ -163,6 +175,10 @@ end
 -- watcher.send_command.
 function SelfFence:renew_lease(node, lease)
     local state = self.nodes[node]
+    if state.is_wait_saved and is_lease_renewable(node, lease) then
+        self.list:get_start_record():await_durable() -- Otherwise the next controller could count this time as waited.
+        state.is_wait_saved = lease.wait ~= nil
+    end
     local began = now()
     local stamp = 0
     if state.report and is_lease_renewable(node, lease) then
@@ -212,6 +228,7 @@ function SelfFence:persist_lease(node)
         local grant = self:next_lease_number(lease)
         lease.grants[#lease.grants + 1] = grant
         lease.is_revoked = false
+        lease.wait = nil
         self.nodes[node].attempt = nil
         record:set_lease(node, lease)
     end
@@ -450,8 +467,24 @@ end
 
 -- The fence ---------------------------------------------------------------------------------------------------
 
+-- Waits for the end of the attempt. Saves the remaining time, since a monotonic clock is local to its machine.
+function SelfFence:await_expiry(node, lease, attempt)
+    local state = self.nodes[node]
+    while state.attempt == attempt do
+        local left = math.max(attempt.ends - now(), 0)
+        state.is_wait_saved = true
+        lease.wait = { number = attempt.number, grant = attempt.grant, left = math.ceil(left * 1000) }
+        self.list:get_start_record():save()
+        sleep(math.min(left, SAVE_EVERY))
+        if left <= SAVE_EVERY then
+            return
+        end
+    end
+    sleep(math.max((attempt.ends or 0) - now(), 0)) -- After a new grant, a status check may cancel the fence.
+end
+
 --- Revokes the node's self-fencing lease, and waits until it has expired. A call after a cancelled one continues the
---- wait, unless there was a new lease, a reload or a restart.
+--- wait, also on another controller, unless there was a new lease.
 function SelfFence:fence_node(node)
     local record = self.list:get_start_record()
     local lease = self:get_lease(node)
@@ -470,10 +503,10 @@ function SelfFence:fence_node(node)
         elseif is_drill and node.transport == "ssh" then
             verb = "drill"
         end
-        sleep(math.max((attempt.ends or 0) - now(), 0))
+        self:await_expiry(node, lease, attempt)
         local report, why, result = watcher.relay_command(node, TIMEOUT, verb, lease, attempt.number)
         if attempt.grant ~= newest_lease_number(lease) or result.code == 3 then
-            state.attempt = nil
+            state.attempt, lease.wait = nil, nil
         elseif result.failed then
             return false, "can't revoke the grant " .. why
         elseif not report then

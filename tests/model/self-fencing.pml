@@ -17,6 +17,9 @@
  * in etcd. The stalled one, D, resumes at any time with what it knew, and what it has sent may still arrive. C may
  * run on A: the watcher is armed there too, and a reset of A is then also a crash of C.
  *
+ * C saves from time to time how much of its wait is left. After a restart or a handover, the wait goes on from there. So
+ * only spans of monotonic clocks add up, and in the calm run of a pool, a handover at each tick delays nothing.
+ *
  * WITHOUT names one rule or assumption that is left out. `run` has a sentence for each, and expects a counterexample.
  * To read one:  spin -DCLAIM=never_two -DWITHOUT=tombstone -run -bfs -E self-fencing.pml, then the same with -t -p
  * in place of -run -bfs -E.
@@ -41,7 +44,7 @@ mtype = { /* the rules of the node */
 mtype = { /* the rules of the controller and the standby */
     arm_first, answer_in_time, journal_unarmed, journal_disarm, disarm_last, journal_revoked, silence, new_grant,
     tombstone, all_grants, same_share, repeatable, from_confirmation, wait_watchdog, wait_clock, wait_write,
-    wait_after_restart, wait_after_grant, marker };
+    wait_after_restart, wait_after_grant, marker, saved_wait, journal_grant };
 mtype = { /* the rules of a pool: a member needs its etcd lease to … */
     lease_to_renew, lease_to_revoke, lease_to_start, lease_to_disarm };
 mtype = { /* the assumptions */
@@ -130,6 +133,15 @@ inline arm(g) {
     :: watcher == absent -> watcher = armed; held = g; left = T
     :: WATCHES && g > held -> held = g; left = (HAS(keep_lease) -> left : T)
     :: else
+    fi
+}
+
+/* The next controller finds no attempt, or one whose remaining time is more or less out of date. */
+inline hand_over_attempt() {
+    if
+    :: forget_attempt()
+    :: attempt == waiting -> timer = (HAS(wait_after_restart) -> timer : 0)
+    :: attempt == waiting -> timer = WAIT
     fi
 }
 
@@ -253,18 +265,18 @@ active proctype world()
         :: d_step { IN_C(B) && attempt == done -> attempt = waiting; timer = (HAS(from_confirmation) -> WAIT : timer) }
         :: d_step { IN_C(B | F) && operation == fencing && attempt == waiting && timer == 0 ->
             if :: has_marker || !HAS(marker) -> start_standby() :: else -> forget_attempt() fi }
-        :: d_step { FREE && is_up ->
+        :: atomic { FREE && is_up ->
             is_up = false; operation = idle; is_revoked = is_revoked && (HAS(journal_revoked) || disarmed > grant);
-            if :: attempt == waiting && !HAS(wait_after_restart) -> timer = 0 :: else -> forget_attempt() fi }
+            hand_over_attempt() }
         :: d_step { !is_up && UP(C) -> is_up = true }
 
         /* ---- A member stalls, and another takes over: engine/pool ---- */
-        :: d_step { FREE && POOL && is_up ->
+        :: atomic { FREE && POOL && is_up ->
             /* At worst, D has just fetched a timestamp, and its renewal passes for any grant. */
-            d_echo_left = (!is_revoked || !is_armed -> T : d_echo_left);
+            d_echo_left = (!is_revoked || !is_armed || !HAS(journal_grant) -> T : d_echo_left);
             d_acts = !HAS(lease_to_renew) || !HAS(lease_to_revoke) || !HAS(lease_to_disarm) ||
                 !HAS(lease_to_start) && operation == fencing && attempt == waiting && timer == 0;
-            operation = idle; forget_attempt() }
+            operation = idle; hand_over_attempt() }
         :: d_step { FREE && HAS_LEASE && d_echo_left > 0 -> renew(d_echo_left) }
         :: d_step { FREE && d_acts && !HAS(lease_to_renew) -> d_echo_left = T }
         :: d_step { FREE && d_acts && !HAS(lease_to_revoke) -> has_tombstone[0] = true }
@@ -286,7 +298,11 @@ active proctype world()
         :: else -> d_step {
             assert(CLAIM != untouched || service == runs);
             assert(CLAIM != takes_over || ticks_left > 0);
-            count_down(ticks_left); tick(true) }
+            count_down(ticks_left); tick(true);
+            if
+            :: POOL && CLAIM == takes_over -> operation = idle; if :: !HAS(saved_wait) -> forget_attempt() :: else fi
+            :: else
+            fi }
         fi
     od
 }

@@ -476,7 +476,8 @@ static const struct metric {
      "it can't reach etcd and therefore controls no group."},
     {"baton_pool_problem", DAEMON, "gauge", write_pool_problems,
      "In a pool of controllers: 1 for each problem, by member and code (member-missing, "
-     "member-differs, no-controller or no-etcd). Absent if there is none."},
+     "member-differs, member-unfit, no-controller, etcd-full or no-etcd). Absent if there is "
+     "none."},
     {"baton_daemon_problem", DAEMON, "gauge", write_daemon_problems,
      "1 for each problem that belongs to no group. Absent if there is none."},
 

@@ -2,6 +2,7 @@
 
 #include "api/notify/internal.h"
 #include "api/notify/message.h"
+#include "api/pool/roster.h"
 #include "base/text.h"
 
 #define DELAY_MS 30000 /* a restart of a member, or a reload of one after another, is shorter */
@@ -13,6 +14,11 @@ static char *format_subject(const json_t *problem, bool has_ended)
 
     if (has_text(problem, "code", DAEMON_NEWS_UNDELIVERED)) {
         return text_format_alloc("batond: %smessages do not reach %s", label, name);
+    }
+    if (has_text(problem, "severity", "critical")) {
+        return text_format_alloc(
+            "controllers: %s%s %s", has_ended ? label : "ACTION NEEDED: ", name,
+            has_text(problem, "code", ROSTER_ETCD_FULL) ? "is full" : "has lost etcd");
     }
     return text_format_alloc(
         "controllers: %sa failover is at risk%s%s", label, name[0] != '\0' ? " because of " : "",

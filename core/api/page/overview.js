@@ -29,8 +29,9 @@ function render_group_row({ group, summary }) {
             summary.level !== "ok" && el("span.need", null, summary.text)));
 }
 
-function describe_member({ name, state, groups }) {
+function describe_member({ name, state, groups, unfit }) {
     if (state !== "running") return `${name} is ${state}`;
+    if (unfit && !groups.length) return `${name} could not take over`;
     return groups.length ? `${name} runs ${groups.join(", ")}` : `${name} is a spare`;
 }
 

@@ -8,6 +8,7 @@
 
 #define CONTROLLERS "pool/controller/"
 #define MEMBERS     MIRROR_SHARED "member/"
+#define JOURNALS    MIRROR_SHARED "journal/"
 #define NAMES_SIZE  200 /* of a list of groups in a sentence */
 
 static int64_t get_member_lease(const struct roster *roster, const char *member)
@@ -39,20 +40,59 @@ bool roster_has_lease(const struct roster *roster)
     return state.proven_ms > world_now_ms(roster->world);
 }
 
-void roster_publish(const struct roster *roster, json_t *hashes)
+void roster_publish(const struct roster *roster, json_t *value, json_t *running)
 {
     const char *self = roster->config->pool->self;
     int64_t lease = get_member_lease(roster, self);
     char key[KV_KEY_MAX];
-    json_t *value;
 
     if (lease == 0 || !roster_has_lease(roster) || mirror_error(roster->mirror) != NULL) {
         return;
     }
-    value = json_pack("{s:b,s:O*}", "notifies", roster->config->n_receivers > 0, "groups", hashes);
+    json_object_set_new(value, "notifies", json_boolean(roster->config->n_receivers > 0));
     snprintf(key, sizeof key, MEMBERS "%s", self);
     mirror_put(roster->mirror, key, value, lease);
-    json_decref(value);
+    if (json_object_size(running) > 0) {
+        snprintf(key, sizeof key, JOURNALS "%s", self);
+        json_object_update(running, mirror_get(roster->mirror, key));
+        mirror_put(roster->mirror, key, running, 0);
+    }
+}
+
+bool roster_is_unreachable(const struct roster *roster, const char *address)
+{
+    const char *key;
+    json_t *entry;
+
+    json_object_foreach(mirror_keys(roster->mirror), key, entry)
+    {
+        if (json_bool_at(
+                json_object_get(mirror_get(roster->mirror, key), "unreachable"), address)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+json_t *roster_list_journals(const struct roster *roster)
+{
+    json_t *journals = json_object(), *entry, *unused;
+    const char *key, *group;
+
+    json_object_foreach(mirror_keys(roster->mirror), key, entry)
+    {
+        const char *member = kv_strip_prefix(key, JOURNALS);
+
+        if (member == NULL || strcmp(member, roster->config->pool->self) == 0) {
+            continue;
+        }
+        json_object_set_new(journals, member, json_array());
+        json_object_foreach(mirror_get(roster->mirror, key), group, unused)
+        {
+            json_array_append_new(json_object_get(journals, member), json_string(group));
+        }
+    }
+    return journals;
 }
 
 const char *roster_find_controller(const struct roster *roster, const char *group)
@@ -105,7 +145,8 @@ bool roster_is_reporter(const struct roster *roster)
 static void add_problem(
     json_t *pool, const char *code, const char *subject, json_t *text, json_t *advice)
 {
-    const char *level = strcmp(code, ROSTER_NO_ETCD) == 0 ? "critical" : "warning";
+    bool is_critical = strcmp(code, ROSTER_NO_ETCD) == 0 || strcmp(code, ROSTER_ETCD_FULL) == 0;
+    const char *level = is_critical ? "critical" : "warning";
 
     json_array_append_new(
         json_object_get(pool, "problems"),
@@ -150,6 +191,7 @@ static void check_members(const struct roster *roster, json_t *pool)
     {
         const char *name = json_text_at(member, "name");
         bool is_running = get_member_lease(roster, name) != 0;
+        const char *unfit = json_text_at(get_published(roster, name), "unfit");
 
         json_object_set_new(member, "state", json_string(is_running ? "running" : "missing"));
         if (!is_running) {
@@ -157,6 +199,12 @@ static void check_members(const struct roster *roster, json_t *pool)
                 pool, "member-missing", name,
                 json_sprintf("The controller %s is not running, or can't reach etcd.", name),
                 json_sprintf("Is %s on? There: systemctl status batond", name));
+        } else if (unfit[0] != '\0') {
+            json_object_set_new(member, "unfit", json_string(unfit));
+            add_problem(
+                pool, "member-unfit", name,
+                json_sprintf("The controller %s could not take over %s.", name, unfit),
+                json_sprintf("On %s: baton preflight", name));
         }
     }
 }
@@ -259,8 +307,9 @@ static void report_no_etcd(json_t *pool, const char *self, const char *why)
     add_problem(
         pool, ROSTER_NO_ETCD, self,
         json_sprintf("The controller %s can't use etcd: %s.", self, json_string_value(cause)),
-        json_string("Unless another controller can, nothing fails over or starts. To see why: "
-                    "etcdctl endpoint health --cluster"));
+        json_string(
+            "Unless another controller can, nothing is repaired or moved meanwhile. To see why: "
+            "etcdctl endpoint health --cluster"));
     json_object_set_new(pool, "error", cause);
 }
 
@@ -281,6 +330,13 @@ json_t *roster_to_json(const struct roster *roster)
             json_string(config->member[i].address));
     }
     add_member(pool, config->self);
+    if (roster->is_etcd_full) {
+        add_problem(
+            pool, ROSTER_ETCD_FULL, "etcd",
+            json_string(
+                "etcd is full, and accepts no writes. Nothing is repaired or moved meanwhile."),
+            json_string("Compact and defragment it: see \"When etcd fills up\" in baton-pool(7)."));
+    }
     if (why == NULL && !roster_has_lease(roster) && state.why[0] != '\0') {
         why = state.why;
     }

@@ -262,6 +262,8 @@ struct controller *controller_new(const struct controller_setup *setup)
     c->on_record = setup->on_record;
     c->record_arg = setup->record_arg;
     c->hands_over = setup->hands_over;
+    c->needs_node = setup->needs_node;
+    c->has_inherited_failover = setup->memory.has_owner_failed;
     c->add_answers = setup->add_answers;
     c->headline = setup->headline;
     availability_init(c, &setup->memory, group.site->n_nodes);

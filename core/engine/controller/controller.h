@@ -63,6 +63,9 @@ struct controller_setup {
     /* In a pool: called with `record_arg` before a fence. True: another member is about to take the
      * group, so the fence is left to that one. Must not free the controller. NULL: no pool. */
     bool (*hands_over)(void *arg, const char *group);
+    /* In a pool: called with `record_arg` before a power fence. YES: etcd would lose its majority
+     * with the node. UNSURE: ask again in a moment. NULL: no pool. */
+    enum group_answer (*needs_node)(void *arg, int node);
     /* For the simulator, whose groups have no `servers` in common: merges the other groups' answers
      * from the node's server into `answers`. Gets `record_arg`. May be NULL. */
     void (*add_answers)(void *arg, int node, struct group_answers *answers);

@@ -98,19 +98,28 @@ static void fail_step(struct controller *c, const char *detail)
     c->n_pending++;
 }
 
-static void on_stop_announced(void *arg, uint64_t request, const struct world_result *result)
+/* Makes the group run its queued step again, if it still may. */
+static void on_wait_ended(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct group_event event = controller_make_event(c, GROUP_EV_TICK);
 
     (void)request;
+    (void)result;
+    c->step.request = 0;
+    c->step.queued_seq = 0;
+    controller_handle_event(c, &event, NULL);
+}
+
+static void on_stop_announced(void *arg, uint64_t request, const struct world_result *result)
+{
+    struct controller *c = arg;
+
     if (result->outcome != WORLD_OK) {
         controller_log(
             c, WORLD_WARNING, c->group->owner, "hook", "before-stop hooks: %s", result->detail);
     }
-    c->step.request = 0;
-    c->step.queued_seq = 0;
-    controller_handle_event(c, &event, NULL);
+    on_wait_ended(c, request, result);
 }
 
 /* Queues the step behind the `before-stop` hooks, if it is the first of its operation to end the
@@ -128,11 +137,33 @@ static bool announce_stop(struct controller *c, const struct group_effect *effec
     return true;
 }
 
+/* Returns whether the step would switch off a machine that etcd's majority needs. Nothing could
+ * start afterwards, or switch it on. The other fences leave it running, or reboot it. */
+static enum group_answer ends_quorum(const struct controller *c, const struct group_effect *effect)
+{
+    if (effect->u.run.kind != GROUP_STEP_FENCE || c->needs_node == NULL) {
+        return GROUP_NO;
+    }
+
+    const struct group_action_rules *fence = &c->group->rules.fence[effect->u.run.action];
+
+    if (fence->power_switch == 0 && !fence->is_fence_hook) {
+        return GROUP_NO;
+    }
+    return c->needs_node(c->record_arg, effect->u.run.node);
+}
+
 static void begin_step(struct controller *c, const struct group_effect *effect)
 {
     struct running_step *step = &c->step;
+    enum group_answer is_fatal = ends_quorum(c, effect);
 
     assert(!step->busy);
+    if (is_fatal == GROUP_UNSURE) {
+        step->queued_seq = effect->u.run.ref.seq;
+        step->request = controller_start_timer(c, CONTROLLER_POLL_MS, on_wait_ended, c);
+        return;
+    }
     if (announce_stop(c, effect)) {
         return;
     }
@@ -143,6 +174,13 @@ static void begin_step(struct controller *c, const struct group_effect *effect)
         return;
     }
     report_start(c, effect);
+    if (is_fatal == GROUP_YES) {
+        fail_step(
+            c,
+            "not tried, because etcd would lose its majority with this server: bring the missing "
+            "etcd back, or stop the service there without switching the server off");
+        return;
+    }
     if (step->failure != NULL) {
         fail_step(c, step->failure);
         return;

@@ -243,7 +243,9 @@ struct controller {
     struct server_member *member; /* one for each node; NULL without `servers` */
     controller_record_fn *on_record;
     void *record_arg;
-    bool (*hands_over)(void *arg, const char *group); /* see controller_setup */
+    bool (*hands_over)(void *arg, const char *group);     /* see controller_setup */
+    enum group_answer (*needs_node)(void *arg, int node); /* likewise */
+    bool has_inherited_failover; /* the previous controller has left one unfinished */
     void (*add_answers)(void *arg, int node, struct group_answers *answers); /* likewise */
     char *(*headline)(const struct controller *controller, struct world *world);
     int n_slots;

@@ -12,16 +12,26 @@ static bool lacks_status(const struct controller *c, int node, int64_t least_ms)
            world_now_ms(c->world) - status->since_ms >= least_ms;
 }
 
+/* True for an owner that the previous member was failing over from, and this one has not reached
+ * either. Its silence says nothing about this member's place. */
+static bool is_known_lost(const struct controller *c, int node)
+{
+    return c->has_inherited_failover && node == c->group->owner && !c->group->node[node].status.met;
+}
+
 /* True if there are nodes on other machines, and none gives a status. `victim` is the node that is
  * about to be fenced, or GROUP_NOBODY; a fence does not wait for a status check to time out. */
 static bool is_cut_off(const struct controller *c, int victim)
 {
     int64_t least_ms = victim == GROUP_NOBODY ? NO_STATUS_MS : 0;
     const struct site *site = policy_site(c->policy);
-    bool has_others = false;
+    bool has_others = false, has_local_node = false;
 
     for (int i = 0; i < site->n_nodes; i++) {
-        if (site->is_local[i]) {
+        has_local_node = has_local_node || site->is_local[i];
+    }
+    for (int i = 0; i < site->n_nodes; i++) {
+        if (site->is_local[i] || (is_known_lost(c, i) && has_local_node)) {
             continue;
         }
         if (i != victim && !lacks_status(c, i, least_ms)) {

@@ -39,6 +39,7 @@ static const struct {
     [READINESS_ETCD_QUORUM] = {"etcd-quorum", "etcd survives the loss of any one node"},
     [READINESS_ETCD_SPACE] = {"etcd-space", "etcd has free space"},
     [READINESS_ETCD_COMPACTION] = {"etcd-compaction", "etcd compacts its history"},
+    [READINESS_ETCD_ACCESS] = {"etcd-access", "etcd refuses clients without credentials"},
     [READINESS_FENCE] = {"fence", "the handling of an unreachable server is configured"},
     [READINESS_DRILL] = {"drill", "a planned move was tested recently"},
     [READINESS_CERTIFICATES] = {"certificates", "Baton's own certificates last another 30 days"},
@@ -401,6 +402,7 @@ struct readiness *readiness_new(const struct readiness_setup *setup)
     struct readiness *readiness = memory_calloc(1, sizeof *readiness);
     int n_checks, i, n_facts = setup->certificates ? READINESS_FACTS : READINESS_CERTIFICATES;
     const struct policy_check *checks = policy_readiness_checks(setup->policy, &n_checks);
+    int n_etcd_facts = setup->preflight ? READINESS_ETCD_FACTS : READINESS_ETCD_ACCESS;
     size_t room = (size_t)(n_checks + 1) * (size_t)setup->n_nodes + READINESS_FACTS;
 
     readiness->entry = memory_calloc(room, sizeof readiness->entry[0]);
@@ -408,7 +410,7 @@ struct readiness *readiness_new(const struct readiness_setup *setup)
     readiness->at_once = 1;
     readiness->shared_since_ms = world_now_ms(setup->world);
     publish_results(setup, readiness);
-    for (i = 0; setup->etcd && i < READINESS_ETCD_FACTS; i++) {
+    for (i = 0; setup->etcd && i < n_etcd_facts; i++) {
         add_check(readiness, facts[i].name, facts[i].title, -1 - i, GROUP_NOBODY);
     }
     for (i = 0; i < n_checks; i++) {

@@ -35,6 +35,7 @@ enum readiness_fact {
     READINESS_ETCD_QUORUM = 0, /* "etcd-quorum"; the etcd checks run only with etcd */
     READINESS_ETCD_SPACE,      /* "etcd-space" */
     READINESS_ETCD_COMPACTION, /* "etcd-compaction" */
+    READINESS_ETCD_ACCESS,     /* "etcd-access"; only in a preflight */
     READINESS_FENCE,           /* "fence" */
     READINESS_DRILL,           /* "drill" */
     READINESS_CERTIFICATES,    /* "certificates"; must be last, because it is optional */

@@ -268,7 +268,7 @@ static void on_retry_timer(void *arg, uint64_t request, const struct world_resul
     c->ready.fact_timer = controller_start_timer(c, READY_FACT_MS, on_retry_timer, c);
     for (i = 0; i < readiness_count(c->ready.checks) && !is_group_busy(c); i++) {
         const struct readiness_item *item = readiness_get_item(c->ready.checks, i);
-        bool of_etcd = c->ready.etcd && i < READINESS_ETCD_FACTS;
+        bool of_etcd = c->ready.etcd && i < READINESS_ETCD_ACCESS;
 
         if (item->asked && (of_etcd || is_retry_due(c, item))) {
             readiness_run_check(c->ready.checks, i);

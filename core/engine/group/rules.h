@@ -253,6 +253,7 @@ struct group_memory {
     enum group_belief belief[GROUP_NODES_MAX];
     uint32_t belief_scope[GROUP_NODES_MAX]; /* resources proven stopped, or else a boot hash */
     struct group_open_move open;
+    bool has_owner_failed; /* a failover has begun since a node last became Active */
     struct group_start_failure start_failure[GROUP_NODES_MAX];
     struct group_failure failure[GROUP_NODES_MAX]; /* of the unrepaired nodes */
     int n_moves;

@@ -135,6 +135,9 @@ char *saved_state_format(const struct group_memory *memory, const struct site *g
         GROUP_WANT_STOPPED) { /* "paused" is set too, which members of version 2.0 need. */
         json_object_set_new(object, "stopped", json_true());
     }
+    if (memory->has_owner_failed) {
+        json_object_set_new(object, "owner_failed", json_true());
+    }
     if (memory->n_planned > 0) {
         json_object_set_new(
             object, "planned_moves",
@@ -297,6 +300,7 @@ void saved_state_parse(const char *text, const struct site *group, struct group_
     }
     memory->token = token != NULL ? strtoull(token, NULL, 16) : 0;
     memory->owner = names_find(NODES_OF(group), owner);
+    memory->has_owner_failed = json_is_true(json_object_get(object, "owner_failed"));
     if (json_is_true(json_object_get(object, "stopped"))) {
         memory->wanted = GROUP_WANT_STOPPED;
     } else if (json_is_true(json_object_get(object, "paused"))) {

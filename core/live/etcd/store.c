@@ -71,9 +71,10 @@ static void set_headers(const struct store *store, struct curl_transfer *transfe
     }
 }
 
-bool store_start_transfer(
+/* Prepares a transfer without credentials. */
+static void prepare_transfer(
     struct store *store, struct curl_transfer *transfer, int endpoint, const char *path,
-    const char *post, curl_done_fn *done, char *why, size_t why_size)
+    const char *post, curl_done_fn *done)
 {
     const struct config_etcd *etcd = config_etcd(store->live->config);
     struct store_endpoint *to = &store->endpoint[endpoint];
@@ -92,13 +93,37 @@ bool store_start_transfer(
     curl_easy_setopt(easy, CURLOPT_TCP_NODELAY, 1L);
     curl_transfer_buffer_body(transfer, STORE_BODY_MAX - 1);
     curl_transfer_set_verify(transfer, true, etcd->ca_file);
-    if (etcd->certificate_file != NULL) {
-        curl_easy_setopt(easy, CURLOPT_SSLCERT, etcd->certificate_file);
-        curl_easy_setopt(easy, CURLOPT_SSLKEY, etcd->key_file);
-    }
     if (post != NULL) {
         curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)strlen(post));
         curl_easy_setopt(easy, CURLOPT_COPYPOSTFIELDS, post);
+    }
+}
+
+bool store_start_anonymous(
+    struct store *store, struct curl_transfer *transfer, int endpoint, const char *path,
+    const char *post, curl_done_fn *done)
+{
+    const struct url_origin *origin = &store->endpoint[endpoint].origin;
+    char why[ETCD_DETAIL_MAX];
+
+    prepare_transfer(store, transfer, endpoint, path, post, done);
+    curl_easy_setopt(transfer->easy, CURLOPT_FRESH_CONNECT, 1L);
+    curl_easy_setopt(transfer->easy, CURLOPT_FORBID_REUSE, 1L);
+    curl_easy_setopt(transfer->easy, CURLOPT_SSL_SESSIONID_CACHE, 0L);
+    return curl_transfer_start(transfer, origin->host, origin->port, false, why, sizeof why);
+}
+
+bool store_start_transfer(
+    struct store *store, struct curl_transfer *transfer, int endpoint, const char *path,
+    const char *post, curl_done_fn *done, char *why, size_t why_size)
+{
+    const struct config_etcd *etcd = config_etcd(store->live->config);
+    const struct store_endpoint *to = &store->endpoint[endpoint];
+
+    prepare_transfer(store, transfer, endpoint, path, post, done);
+    if (etcd->certificate_file != NULL) {
+        curl_easy_setopt(transfer->easy, CURLOPT_SSLCERT, etcd->certificate_file);
+        curl_easy_setopt(transfer->easy, CURLOPT_SSLKEY, etcd->key_file);
     }
     set_headers(store, transfer, post != NULL);
     return curl_transfer_start(transfer, to->origin.host, to->origin.port, false, why, why_size);

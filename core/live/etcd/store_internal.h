@@ -41,6 +41,11 @@ bool store_start_transfer(
     struct store *store, struct curl_transfer *transfer, int endpoint, const char *path,
     const char *post, curl_done_fn *done, char *why, size_t why_size);
 
+/* The same without a certificate or a token, on a connection of its own. */
+bool store_start_anonymous(
+    struct store *store, struct curl_transfer *transfer, int endpoint, const char *path,
+    const char *post, curl_done_fn *done);
+
 /* Starts a login at the endpoint, unless one is running. Its result goes to
  * store_call_on_login or store_call_on_login_error. Returns false and fills
  * `why` if no login is possible now. */

@@ -19,7 +19,7 @@ struct store_survey {
     struct event end;
     int n_running; /* number of etcd health queries in progress */
     struct store_call *members, *status;
-    struct page page[STORE_ENDPOINTS_MAX];
+    struct page page[STORE_ENDPOINTS_MAX], anonymous[STORE_ENDPOINTS_MAX];
     struct etcd_report report;
 };
 
@@ -144,6 +144,34 @@ struct store_survey *store_survey_start(struct live *live, store_survey_fn *done
     return survey;
 }
 
+static void on_anonymous_read(struct curl_transfer *transfer, CURLcode code)
+{
+    struct page *page = (struct page *)transfer;
+
+    page->survey->report.server[page->endpoint].is_open =
+        code == CURLE_OK && transfer->body != NULL &&
+        strstr(transfer->body, "\"cluster_id\"") != NULL;
+    finish_query(page->survey);
+}
+
+void store_survey_try_anonymous(struct store_survey *survey)
+{
+    for (int i = 0; i < survey->report.n_servers; i++) {
+        struct page *page = &survey->anonymous[i];
+
+        page->survey = survey;
+        page->endpoint = i;
+        survey->n_running += store_start_anonymous(
+            survey->store, &page->transfer, i, "/v3/kv/range", "{\"key\":\"Lw==\"}",
+            on_anonymous_read);
+    }
+}
+
+const struct etcd_report *store_survey_peek(const struct store_survey *survey)
+{
+    return &survey->report;
+}
+
 void store_survey_cancel(struct store_survey *survey)
 {
     if (survey == NULL) {
@@ -153,6 +181,7 @@ void store_survey_cancel(struct store_survey *survey)
     store_call_cancel(survey->status);
     for (int i = 0; i < survey->report.n_servers; i++) {
         curl_transfer_fini(&survey->page[i].transfer);
+        curl_transfer_fini(&survey->anonymous[i].transfer);
     }
     event_del(&survey->end);
     free(survey);

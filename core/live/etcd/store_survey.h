@@ -18,4 +18,9 @@ struct store_survey *store_survey_start(struct live *live, store_survey_fn *done
 /* Cancels and frees an etcd health check without calling `done`. Accepts NULL. */
 void store_survey_cancel(struct store_survey *survey);
 
+/* Lets a survey that has just started also try to read without credentials, which etcd may log. */
+void store_survey_try_anonymous(struct store_survey *survey);
+/* Returns what a running survey has found so far. An endpoint is silent until it has answered. */
+const struct etcd_report *store_survey_peek(const struct store_survey *survey);
+
 #endif

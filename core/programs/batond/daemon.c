@@ -183,7 +183,7 @@ static enum baton_err open_io(struct daemon *daemon, struct baton_error *error)
     err = live_new(&live, &daemon->live, error);
     daemon->world = daemon->servers.world = daemon->live;
     daemon->expiry = certificate_expiry_new(config, config->state_directory, daemon->live);
-    daemon->etcd_health = err == BATON_OK ? etcd_health_new(config, daemon->live) : NULL;
+    daemon->etcd_health = err == BATON_OK ? etcd_health_new(config, daemon->live, false) : NULL;
     if (err == BATON_OK && daemon->setup.shadow) {
         daemon->world = shadow_new(daemon->live);
     }

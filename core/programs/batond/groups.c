@@ -38,6 +38,13 @@ static bool hands_over(void *arg, const char *group)
     return pool_hands_over(slot->daemon->pool, group);
 }
 
+static enum group_answer needs_node(void *arg, int node)
+{
+    const struct daemon_group *slot = arg;
+
+    return etcd_health_needs_node(slot->daemon->etcd_health, slot->site, node);
+}
+
 /* Runs a readiness check that involves no node. */
 static void evaluate_readiness(
     void *arg, enum readiness_fact fact, struct readiness_fact_result *result)
@@ -142,6 +149,7 @@ void daemon_attach_group(
         .on_record = on_group_event,
         .waited_ms = daemon->pool != NULL ? pool_get_age_ms(daemon->pool) : 0,
         .hands_over = daemon->pool != NULL ? hands_over : NULL,
+        .needs_node = daemon->pool != NULL ? needs_node : NULL,
         .headline = control_format_headline,
         .fencing_tokens = config_uses_tokens(group),
     };

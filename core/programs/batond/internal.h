@@ -131,6 +131,16 @@ void pool_mode_reload(struct pool_mode *shared, const struct config *config);
 /* Releases all groups to the other controllers, and then ends the event loop. */
 void pool_mode_shut_down(struct pool_mode *shared);
 
+/* ---- pool_spare.c: whether this member could take over the groups of the others ---- */
+
+/* Uses the daemon's current configuration. */
+struct pool_spare *pool_spare_new(struct daemon *daemon, const struct roster *roster);
+void pool_spare_free(struct pool_spare *spare);
+/* Collects the results of a trial, or begins the next. To be called about once a second. */
+void pool_spare_advance(struct pool_spare *spare);
+/* Returns a borrowed string "GROUP: reason", or NULL if nothing has failed. */
+json_t *pool_spare_finding(const struct pool_spare *spare);
+
 /* ---- pool_presence.c: what the members of a pool know about each other ---- */
 
 /* Returns NULL if the daemon is in no pool. The next two functions accept NULL. */

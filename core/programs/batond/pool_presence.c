@@ -1,5 +1,6 @@
 /* Keeps this member's roster, and publishes a hash of each group for the others to compare. */
 #include "base/text.h"
+#include "check/etcd_health.h"
 #include "programs/batond/internal.h"
 
 #include <stdlib.h>
@@ -11,6 +12,7 @@ static const struct timeval tick_interval = {0, 500000};
 struct pool_presence {
     struct daemon *daemon;
     struct roster roster;
+    struct pool_spare *spare;
     struct event *timer;
     json_t *hashes;    /* by group; complete when `next` is past the last group */
     json_t *published; /* the last complete `hashes`, or NULL */
@@ -55,6 +57,30 @@ static void hash_next_groups(struct pool_presence *presence)
     }
 }
 
+static void publish_state(struct pool_presence *presence)
+{
+    const struct daemon *daemon = presence->daemon;
+    json_t *running = json_object(), *unreachable = json_object();
+    json_t *value = json_pack(
+        "{s:O*,s:o,s:O*}", "groups", presence->published, "unreachable", unreachable, "unfit",
+        pool_spare_finding(presence->spare));
+
+    for (int i = 0; i < daemon->n_groups; i++) {
+        const struct group *g = controller_group(daemon->controller[i]);
+
+        json_object_set_new(running, g->name, json_true());
+        for (int node = 0; node < g->n_nodes; node++) {
+            if (g->node[node].status.running == GROUP_UNSURE && g->node[node].status.seen_ms != 0) {
+                json_object_set_new(
+                    unreachable, daemon->group[i]->site->node[node].address, json_true());
+            }
+        }
+    }
+    roster_publish(&presence->roster, value, running);
+    json_decref(running);
+    json_decref(value);
+}
+
 static void on_tick(evutil_socket_t fd, short what, void *arg)
 {
     struct pool_presence *presence = arg;
@@ -62,7 +88,9 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     hash_next_groups(presence);
-    roster_publish(&presence->roster, presence->published);
+    presence->roster.is_etcd_full = etcd_health_is_full(presence->daemon->etcd_health);
+    pool_spare_advance(presence->spare);
+    publish_state(presence);
 }
 
 void pool_presence_reload(struct pool_presence *presence)
@@ -71,6 +99,8 @@ void pool_presence_reload(struct pool_presence *presence)
     json_decref(presence->hashes);
     presence->hashes = json_object();
     presence->next = 0;
+    pool_spare_free(presence->spare);
+    presence->spare = pool_spare_new(presence->daemon, &presence->roster);
 }
 
 const struct roster *pool_presence_roster(const struct pool_presence *presence)
@@ -102,6 +132,7 @@ void pool_presence_free(struct pool_presence *presence)
         return;
     }
     event_free(presence->timer);
+    pool_spare_free(presence->spare);
     mirror_free(presence->roster.mirror);
     json_decref(presence->hashes);
     json_decref(presence->published);

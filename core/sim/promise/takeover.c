@@ -47,8 +47,9 @@ static bool would_fence_work(const struct promise *p, int level, int node)
 
 static bool can_fence(const struct promise *p, int node)
 {
-    bool needs_person =
-        is_in_maintenance(p, node) || p->sim->node[node].old.exists || node == p->sim->home;
+    bool needs_person = is_in_maintenance(p, node) || p->sim->node[node].old.exists ||
+                        node == p->sim->home ||
+                        sim_store_needs_node(p->sim, p->sim->controller_place, node);
     bool is_broken = p->sim->fence != SIM_FENCE_WORKS || p->sim->n_injected > 0;
 
     if (needs_person || is_broken || !p->node[node].silent.holds) {

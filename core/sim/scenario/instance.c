@@ -65,6 +65,13 @@ static bool hands_over(void *arg, const char *group)
     return pool_hands_over(instance->pool, group);
 }
 
+static enum group_answer needs_node(void *arg, int node)
+{
+    const struct run_instance *instance = arg;
+
+    return sim_store_needs_node(instance->run->sim, instance->place, node) ? GROUP_YES : GROUP_NO;
+}
+
 /* ---- Start and stop ---------------------------------------------------------------------- */
 
 void instance_init_all(struct run *run)
@@ -164,6 +171,7 @@ enum baton_err instance_create_controller(
     setup.add_answers = second_group_add_answers;
     if (instance->pool != NULL) {
         setup.hands_over = hands_over;
+        setup.needs_node = needs_node;
         setup.waited_ms = pool_get_age_ms(instance->pool);
     }
     setup.held = instance->run->sim->now_ms < instance->run->scenario->present_ms;

@@ -631,6 +631,8 @@ bool sim_has_orphaned_command(const struct sim *sim);
 bool sim_has_pending_job(const struct sim *sim);
 /* Saves etcd's content for SIM_ROLL_BACK_STORE. */
 void sim_store_back_up(struct sim *sim);
+/* True if the host `place` reaches a majority of etcd's members, but not without the node. */
+bool sim_store_needs_node(const struct sim *sim, int place, int node);
 /* True if the host `place` can't reach a majority of etcd's members. */
 bool sim_store_is_cut_off(const struct sim *sim, int place);
 /* Returns the simulated etcd's revision, which increases with each change of a key. */

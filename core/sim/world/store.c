@@ -360,18 +360,28 @@ void sim_store_set_members(struct sim *sim, int total, const int on_node[SIM_NOD
 }
 
 /* For `place` SIM_STORE, links are ignored: only etcd members on dead or hung nodes are missing. */
-bool sim_store_is_cut_off(const struct sim *sim, int place)
+static bool lacks_majority(const struct sim *sim, int place, int without)
 {
     const struct sim_store *store = sim->store;
     int missing = 0;
 
     for (int i = 0; store->n_members > 0 && i < sim->n_nodes; i++) {
-        if (model_is_host_unresponsive(sim, SIM_NODE + i) ||
+        if (i == without || model_is_host_unresponsive(sim, SIM_NODE + i) ||
             (place != SIM_STORE && !model_is_link_up(sim, place, SIM_NODE + i))) {
             missing += store->on_node[i];
         }
     }
     return missing != 0 && 2 * missing >= store->n_members;
+}
+
+bool sim_store_is_cut_off(const struct sim *sim, int place)
+{
+    return lacks_majority(sim, place, GROUP_NOBODY);
+}
+
+bool sim_store_needs_node(const struct sim *sim, int place, int node)
+{
+    return !sim_store_is_cut_off(sim, place) && lacks_majority(sim, place, node);
 }
 
 /* Starts a new Raft term. Each lease gets its full TTL again, unless `keep_expiry` is set. */

@@ -259,7 +259,7 @@ static void handle_remote_request(
         w->drilled = has_verb(request, "drill") ? request->number : w->drilled;
         w->attempt = request->number > w->attempt ? request->number : w->attempt;
         event->applied = true;
-    } else if (w->attempt < request->number) {
+    } else if (w->attempt < request->number || w->last_created > request->number) {
         fail_request(event, 3);
     } else if (has_failed_silently(sim, request->node)) {
         sim->beyond_watcher = true;

@@ -65,6 +65,12 @@ if [ "$verb" = confirm ]; then
         mktemp -d "$grant/attempt-$attempt/XXXXXX" >/dev/null || exit 3
         [ -f "$grant/alive" ] || exit 3
     done
+    # The attempt may come from a journal that was restored from a backup, and predate a grant.
+    for grant in ?????????????????; do
+        if [ "$grant" -gt "$attempt" ] 2>/dev/null; then
+            exit 3
+        fi
+    done
 elif [ "$verb" = regrant ]; then
     for grant in $grants; do
         mkdir -p -m 755 "$grant/new-$attempt" "$grant/new-$attempt/$signature" || exit

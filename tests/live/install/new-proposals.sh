@@ -115,6 +115,7 @@ lab_on server01 sh -c 'systemctl start nginx; touch /run/backend/broken'
 check "a page that fails is not proposed" plans '503 on every page of nginx.service' --unit nginx
 check "... and is refused" plans 'the page http://shop.test:8123/ fails' --unit nginx --page http://shop.test:8123/
 lab_on server01 rm /run/backend/broken
+lab_on server02 rm -r /etc/nginx/second
 new --unit nginx --with backend --take-over >/dev/null
 require "a web server is guarded" has_said 'nginx is ready for a failover'
 check "... with its backend and a page" has_said '<unit name="backend.service"/> <unit name="nginx.service" port="8123" page="/"/>'

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Follows baton-pool(7) from the controller that `baton new` leaves: three members, a group that comes and goes, a
-# replaced machine and new certificates. The service is never interrupted. Only apt is replaced.
+# restored etcd, a replaced machine and new certificates. The reader logs in as "admin". The service is never
+# interrupted. Only apt is replaced.
 # shellcheck disable=SC2016  # scripts for the servers' shells
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" etcd rsync
@@ -50,7 +51,8 @@ require "one controller" manual_baton new mail --servers "$(lab_address server01
 epoch=$(lab_status .epoch)
 
 # ---- Setting up ----
-require "certificates and etcd" follow names certificates etcd
+follow names && on server03 'echo export admin=admin sudo=sudo >>~/variables'
+require "certificates and etcd" follow certificates etcd
 require "etcd is healthy" wait_for 60 follow health
 require "the ssh key" follow addresses key
 manual_example $PAGE top controllers | lab_on server03 sed -i '/<baton>/r /dev/stdin' $XML
@@ -59,6 +61,12 @@ require "it shows the group" wait_for 60 lab_all_well server01
 require "the other members" follow others copy
 require "there are three members" is_pool_of server01 server02 server03
 check "the new members can log in" lab_parallel "server01 server02" reaches_servers
+check "etcd refuses strangers" eval 'lab_baton preflight | grep "a read without credentials was refused"'
+
+# ---- Restoring etcd ----
+require "a snapshot is restored" follow snapshot restore
+require "the members are back" is_pool_of server01 server02 server03
+require "they guard the group" wait_for 60 lab_all_well server01
 
 # ---- Changing servers and groups ----
 check "a change is refused while other members run" not lab_baton remove mail --yes

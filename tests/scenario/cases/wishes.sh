@@ -80,7 +80,7 @@ plays 'at(0, probe_value("server01", "build", 0/0)), ends(100), expect.active "s
 write 'return policy { probes = { scanner = probe.exec { command = "true", on = "active", warn_only = true } },
     remediation = { scanner = { when = function(node) return node.scanner.failed end, attempts = 3, within = "1d",
         run = function(node) return node:exec { command = "systemctl restart scanner" } end } } }'
-plays 'at(60, fail_probe("server01", "scanner")), at(69, pass_probe("server01", "scanner")), ends(100)'
+plays 'at(60, fail_probe("server01", "scanner")), at(67.5, pass_probe("server01", "scanner")), ends(100)'
 count 1 'restart scanner  # effect unknown' && count 0 before-stop
 plays 'at(60, fail_probe("server01", "scanner")), at(200, crash_service "server01"), expect.never "a move", expect.serves "server01"'
 

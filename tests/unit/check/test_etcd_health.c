@@ -75,7 +75,7 @@ TEST_EACH(endpoints_are_assumed_to_be_the_members, COUNT(listed))
         count++;
     }
     store = etcd_placement_count(&placement, count, listed[_i].endpoint);
-    ck_assert_int_eq(etcd_placement_find_critical(&store, 0), listed[_i].critical);
+    ck_assert_int_eq(etcd_placement_find_critical(&store), listed[_i].critical);
 }
 
 /* ---- Quorum, from etcd's member list ---- */
@@ -127,11 +127,28 @@ TEST_EACH(member_list_overrides_the_endpoints, COUNT(clusters))
     assert_fact(READINESS_ETCD_QUORUM, clusters[_i].outcome, clusters[_i].detail);
 }
 
-TEST(a_third_member_that_is_down_does_not_count)
+TEST_EACH(any_member_that_is_down_is_reported, 3)
 {
     read_cluster(0);
-    report.server[2].silent = true;
+    report.server[_i].silent = true;
     assert_fact(READINESS_ETCD_QUORUM, GROUP_FAIL, "member m does not answer");
+}
+
+TEST(a_node_is_needed_while_another_member_is_down)
+{
+    read_cluster(0);
+    ck_assert_int_eq(etcd_health_weigh_node(&report, &report, &placement, 0), GROUP_NO);
+    report.server[1].silent = true;
+    ck_assert_int_eq(etcd_health_weigh_node(&report, &report, &placement, 0), GROUP_YES);
+    ck_assert_int_eq(etcd_health_weigh_node(&report, &report, &placement, 1), GROUP_NO);
+}
+
+TEST(one_open_endpoint_is_enough_to_fail)
+{
+    read_cluster(0);
+    assert_fact(READINESS_ETCD_ACCESS, GROUP_OK, "refused");
+    report.server[1].is_open = true;
+    assert_fact(READINESS_ETCD_ACCESS, GROUP_FAIL, "root on all nodes");
 }
 
 /* ---- Space and compaction ---- */

@@ -56,6 +56,7 @@ static void run_local_check(void *arg, enum readiness_fact fact, struct readines
     case READINESS_ETCD_QUORUM:
     case READINESS_ETCD_SPACE:
     case READINESS_ETCD_COMPACTION:
+    case READINESS_ETCD_ACCESS:
         etcd_health_check(run->preflight->etcd_health, fact, &run->group->site, word);
         return;
     case READINESS_FENCE:
@@ -102,7 +103,7 @@ static void start_checks(struct preflight *preflight)
 
     preflight->expiry =
         certificate_expiry_new(context->config, context->state, context->front.behind);
-    preflight->etcd_health = etcd_health_new(context->config, context->front.behind);
+    preflight->etcd_health = etcd_health_new(context->config, context->front.behind, true);
     preflight->run = calloc((size_t)context->n_groups, sizeof *preflight->run);
     for (i = 0; i < context->n_groups; i++) {
         struct run *run = &preflight->run[i];

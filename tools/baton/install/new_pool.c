@@ -129,4 +129,5 @@ void new_print_pool_steps(const struct wizard *wizard)
             is_ipv6 ? "[" : "", address, is_ipv6 ? "]" : "");
         fprintf(wizard->out, "  ssh root@%s systemctl enable --now batond\n", address);
     }
+    fputs("Where root may not log in, see \"The other members\" in baton-pool(7).\n", wizard->out);
 }

@@ -217,6 +217,32 @@ static int64_t print_first_rows(const struct args *args, const json_t *rows)
     return print_rows(args, rows, 0);
 }
 
+void history_print_elsewhere(FILE *out, const struct args *args, const json_t *answer)
+{
+    const char *wanted = args_group_name(args), *member;
+    json_t *groups, *group;
+    size_t i;
+
+    json_object_foreach(json_object_get(answer, "elsewhere"), member, groups)
+    {
+        char names[120] = "";
+
+        json_array_foreach(groups, i, group)
+        {
+            if (wanted == NULL || strcmp(json_string_value(group), wanted) == 0) {
+                names_append(names, sizeof names, json_string_value(group));
+            }
+        }
+        if (names[0] != '\0') {
+            fprintf(
+                out,
+                "The controller %s has also run %s, and has that part of the history. There: baton "
+                "history\n",
+                member, names);
+        }
+    }
+}
+
 static int print_from_journal(const struct args *args, const struct period *period)
 {
     struct journal_query query = {
@@ -367,6 +393,9 @@ int command_history(const struct args *args)
         return code;
     }
     last = print_first_rows(args, json_object_get(answer, "rows"));
+    if (!args->json) {
+        history_print_elsewhere(stderr, args, answer);
+    }
     json_decref(answer);
     return args->follow ? follow_history(args, &period, last) : BATON_DONE;
 }

@@ -12,4 +12,7 @@ struct period {
 /* Prints the period's incidents, or the one that the arguments name. Returns the exit code. */
 int incidents_show(const struct args *args, const struct period *period);
 
+/* In a pool, names the other members whose journals have a part of the requested history. */
+void history_print_elsewhere(FILE *out, const struct args *args, const json_t *answer);
+
 #endif

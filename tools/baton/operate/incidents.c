@@ -218,6 +218,7 @@ static void print_answer(const struct args *args, const json_t *answer)
         print_incident(json_object_get(answer, "incident"));
     } else {
         print_period(answer);
+        history_print_elsewhere(stdout, args, answer);
     }
 }
 

@@ -216,7 +216,7 @@ static void print_member(FILE *out, const json_t *member, const char *self)
     if (strcmp(json_text_at(member, "state"), "running") != 0) {
         fprintf(out, "%s\n", json_text_at(member, "state"));
     } else if (json_array_size(groups) == 0) {
-        fputs("spare\n", out);
+        fputs(json_object_get(member, "unfit") != NULL ? "could not take over\n" : "spare\n", out);
     } else if (json_array_size(groups) == 1) {
         fprintf(out, "runs %s\n", json_string_value(json_array_get(groups, 0)));
     } else {

@@ -164,6 +164,10 @@ void group_memory_replay(
             memory->open = (struct group_open_move){record->move_kind, record->move_id,
                                                     record->node, record->value[0] == 1};
         }
+        memory->has_owner_failed |= record->move_kind == (int)GROUP_MOVE_FAILOVER;
+        break;
+    case GROUP_REC_TRANSITION:
+        memory->has_owner_failed &= record->to != (int)FSM_ACTIVE;
         break;
     case GROUP_REC_MOVE_END:
         if (memory->open.id == record->move_id) {

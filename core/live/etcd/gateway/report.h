@@ -19,6 +19,7 @@ struct etcd_member { /* a voting member of the etcd cluster; learners are omitte
 struct etcd_server { /* the state that one etcd endpoint reports */
     char url[ETCD_URL_MAX];
     bool silent;                     /* the etcd endpoint sent no HTTP response */
+    bool is_open;                    /* it has let a client without credentials read a key */
     int64_t size_bytes, quota_bytes; /* size and quota of etcd's database; quota 0: unknown */
     int64_t revision;                /* etcd's current revision; 0: unknown */
     int64_t compacted;    /* revision up to which etcd's history is compacted; 0: never */
