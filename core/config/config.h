@@ -32,6 +32,10 @@ extern const char *const config_transport_names[CONFIG_TRANSPORT_COUNT];
 #define CONFIG_WINRM_HTTP_PORT  5985
 #define CONFIG_WINRM_HTTPS_PORT 5986
 
+#define CONFIG_NO_WINRM                                                                            \
+    "WinRM needs libcurl 7.84 or newer, so that no command runs twice. Use <ssh>, or build Baton " \
+    "on a newer system; see baton-nodes(7)"
+
 enum config_winrm_scheme {
     CONFIG_EITHER = 0, /* WinRM: try http first, then https */
     CONFIG_HTTP,

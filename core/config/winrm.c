@@ -39,7 +39,9 @@ static void check_authentication(
 {
     const char *wrong = NULL;
 
-    if (node->winrm.auth == CONFIG_BASIC && node->winrm.secret == NULL) {
+    if (!BATON_WINRM) {
+        wrong = CONFIG_NO_WINRM;
+    } else if (node->winrm.auth == CONFIG_BASIC && node->winrm.secret == NULL) {
         wrong = "auth=\"basic\" needs password=\"…\", the name of a <secret>";
     } else if (node->winrm.auth == CONFIG_BASIC && node->winrm.keytab != NULL) {
         wrong = "a keytab can only be used with auth=\"negotiate\"";

@@ -271,7 +271,14 @@ void curl_transfer_init(struct curl_transfer *transfer, struct live *live, curl_
     curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, transfer);
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(easy, CURLOPT_USERAGENT, "baton");
+#if CURL_AT_LEAST_VERSION(7, 85, 0)
     curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https,smtp,smtps,imap,imaps,pop3,pop3s");
+#else
+    curl_easy_setopt(
+        easy, CURLOPT_PROTOCOLS,
+        (long)(CURLPROTO_HTTP | CURLPROTO_HTTPS | CURLPROTO_SMTP | CURLPROTO_SMTPS |
+               CURLPROTO_IMAP | CURLPROTO_IMAPS | CURLPROTO_POP3 | CURLPROTO_POP3S));
+#endif
     curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 0L);
     curl_easy_setopt(easy, CURLOPT_PROXY, ""); /* no proxy; ignore http_proxy too */
     curl_easy_setopt(easy, CURLOPT_NETRC, (long)CURL_NETRC_IGNORED);
@@ -299,7 +306,7 @@ size_t curl_transfer_append_body(char *data, size_t item_size, size_t len, void 
 
     transfer->truncated = len > room;
     util_append_bytes(&transfer->body, &transfer->body_len, data, len < room ? len : room);
-    return transfer->truncated ? CURL_WRITEFUNC_ERROR : item_size * len;
+    return transfer->truncated ? 0 : item_size * len; /* a short count ends the transfer */
 }
 
 void curl_transfer_buffer_body(struct curl_transfer *transfer, size_t max)
@@ -331,7 +338,9 @@ void curl_transfer_set_verify(struct curl_transfer *transfer, bool verify, const
     }
     /* If a CA directory were set too, libcurl would reload all CAs for each transfer. */
     curl_easy_setopt(transfer->easy, CURLOPT_CAPATH, NULL);
+#if CURL_AT_LEAST_VERSION(7, 87, 0)
     curl_easy_setopt(transfer->easy, CURLOPT_CA_CACHE_TIMEOUT, (long)CURL_CA_CACHE_S);
+#endif
 }
 
 static struct lane *get_multi(const struct curl_transfer *transfer)

@@ -35,7 +35,7 @@ static size_t on_data(char *data, size_t item_size, size_t len, void *arg)
     char *line, *end;
 
     if (curl_transfer_append_body(data, item_size, len, t) != item_size * len) {
-        return CURL_WRITEFUNC_ERROR;
+        return 0; /* ends the transfer */
     }
     line = t->body;
     while ((end = memchr(line, '\n', t->body_len - (size_t)(line - t->body))) != NULL) {

@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/pidfd.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -151,7 +151,7 @@ static bool watch_exit(struct child *child, int64_t term_ms)
     struct timeval poll = {0, CHILD_POLL_MS * 1000L};
 
     if (child->pid > 0) {
-        child->watched = pidfd_open(child->pid, 0);
+        child->watched = (int)syscall(SYS_pidfd_open, child->pid, 0); /* new in glibc 2.36 */
     }
     child->exited = event_new(
         base, child->watched, child->watched >= 0 ? EV_READ | EV_PERSIST : EV_PERSIST, on_exited,

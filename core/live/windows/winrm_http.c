@@ -74,6 +74,7 @@ static void set_tls_verification(CURL *easy, const struct winrm_host *host)
     }
 }
 
+#if BATON_WINRM
 /* Computes the TLS channel binding: the hash of the server's certificate, with the algorithm of its
  * signature, or SHA-256 in place of MD5 and SHA-1 (RFC 5929, 4.1). */
 static void compute_channel_binding(struct winrm_http *http)
@@ -116,6 +117,42 @@ static int prevent_resend(void *arg, char *their_ip, char *our_ip, int their_por
     return CURL_PREREQFUNC_OK;
 }
 
+/* Returns false if libcurl can't be kept from sending a request twice. */
+static bool send_only_once(struct winrm_http *http)
+{
+    CURL *easy = http->transfer.easy;
+
+    curl_easy_setopt(easy, CURLOPT_PREREQDATA, http);
+    return curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, prevent_resend) == CURLE_OK;
+}
+
+static const char *get_response_header(
+    const struct winrm_http *http, const char *name, size_t index)
+{
+    struct curl_header *header;
+
+    return curl_easy_header(http->transfer.easy, name, index, CURLH_HEADER, -1, &header) ==
+                   CURLHE_OK
+               ? header->value
+               : NULL;
+}
+#else
+static bool send_only_once(struct winrm_http *http)
+{
+    (void)http;
+    return false;
+}
+
+static const char *get_response_header(
+    const struct winrm_http *http, const char *name, size_t index)
+{
+    (void)http;
+    (void)name;
+    (void)index;
+    return NULL;
+}
+#endif
+
 static void on_transfer_done(struct curl_transfer *transfer, CURLcode code)
 {
     struct winrm_http *http =
@@ -151,8 +188,6 @@ static void set_options(struct winrm_http *http, const struct winrm_post *post)
     curl_easy_setopt(easy, CURLOPT_SHARE, http->connection);
     curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 0L);
     curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 0L);
-    curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, prevent_resend);
-    curl_easy_setopt(easy, CURLOPT_PREREQDATA, http);
     curl_transfer_buffer_body(&http->transfer, WSMAN_RESPONSE_MAX);
     set_tls_verification(easy, http->host);
 }
@@ -173,6 +208,10 @@ bool winrm_http_post(struct winrm_http *http, const struct winrm_post *post, cha
     transfer->address_cache = &host->addresses;
     transfer->use_address_cache = post->same_connection || host->winrm->ending;
     curl_transfer_init(transfer, host->winrm->live, on_transfer_done);
+    if (!send_only_once(http)) {
+        text_copy(why, size, CONFIG_NO_WINRM);
+        return false;
+    }
     set_options(http, post);
     http->busy =
         curl_transfer_start(transfer, host->address, winrm_http_port(http), true, why, size);
@@ -194,17 +233,6 @@ void winrm_http_close(struct winrm_http *http)
         curl_share_cleanup(http->connection);
         http->connection = NULL;
     }
-}
-
-static const char *get_response_header(
-    const struct winrm_http *http, const char *name, size_t index)
-{
-    struct curl_header *header;
-
-    return curl_easy_header(http->transfer.easy, name, index, CURLH_HEADER, -1, &header) ==
-                   CURLHE_OK
-               ? header->value
-               : NULL;
 }
 
 /* One WWW-Authenticate header may list several schemes, separated by commas (RFC 9110, 11.6.1). */

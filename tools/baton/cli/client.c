@@ -83,7 +83,7 @@ static size_t on_data(char *data, size_t one, size_t len, void *arg)
     struct client *client = arg;
 
     if (client->used + len > BUFFER_MAX) {
-        return CURL_WRITEFUNC_ERROR;
+        return 0; /* ends the transfer */
     }
     client->text = realloc(client->text, client->used + len + 1);
     memcpy(client->text + client->used, data, len);

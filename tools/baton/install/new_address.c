@@ -100,7 +100,9 @@ static bool choose_interface(
     }
     if (own.prefix == 0) {
         return new_fail(
-            wizard, BATON_INVALID, "%s is in no network of %s. Choose one in the subnet of %s",
+            wizard, BATON_INVALID,
+            "%s is in no network of %s. Choose one in the subnet of %s. For an address that a "
+            "provider routes, see baton-cloud(7)",
             wizard->floating, server->name, server->address);
     }
     text_copy(server->interface, sizeof server->interface, own.interface);
