@@ -318,10 +318,10 @@ local function check_node(index, node)
     housekeeping.share_power_state(resources, node)
     local status, why = node_report.fetch(resources, node, periodic)
     housekeeping.submit(resources, node, status, periodic)
-    core.report_sighting(node, 0)
     if not status then
         return nil, why
     end
+    core.report_sighting(node, 0)
     return status.runs, status.detail, status.fraction, status, status.serial
 end
 

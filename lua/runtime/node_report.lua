@@ -237,7 +237,8 @@ end
 local function run_checker(list, node, old, periodic, began)
     local on_found
     if node.clear then
-        on_found = function() list.host.report_sighting(node, began + resource.status_timeout - now()) end
+        local ends = began + resource.status_timeout * 1.1 -- The sighting must outlast the engine's deadline.
+        on_found = function() list.host.report_sighting(node, ends - now()) end
     end
     local holder = old or list
     if not holder.checker then

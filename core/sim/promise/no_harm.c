@@ -3,9 +3,10 @@
 
 #include <string.h>
 
-#define RETURN_MS  15000 /* for the other servers, after all were silent */
-#define STALE_MS   30000 /* until the probes have passed often enough after a fault */
-#define WITNESS_MS 45000 /* for a silent server whose service answers another node */
+#define RETURN_MS       15000 /* for the other servers, after all were silent */
+#define FIRST_STATUS_MS 1000  /* from the start of batond until it has a status */
+#define STALE_MS        30000 /* until the probes have passed often enough after a fault */
+#define WITNESS_MS      45000 /* for a silent server whose service answers another node */
 
 static bool has_only_instance(const struct promise *p, int node, int64_t since_ms)
 {
@@ -93,7 +94,8 @@ static enum promise_price find_price(const struct promise *p, const struct promi
     if (is_cut_off(p, step)) {
         return PROMISE_CUT_OFF;
     }
-    if (n->worked_on.holds && n->can.up_ms <= p->running.since_ms && !n->can.has_job) {
+    if (n->worked_on.holds && n->can.restarted_ms != 0 &&
+        n->can.restarted_ms <= p->running.since_ms + FIRST_STATUS_MS) {
         return PROMISE_UNSEEN_START;
     }
     return PROMISE_PRICES;

@@ -543,6 +543,9 @@ void belief_apply_status(
         return;
     }
     if (status == NULL) {
+        if ((g->sightings >> node & 1) != 0) { /* The check saw a resource before it failed. */
+            belief_apply(g, fx, node, EVIDENCE_SEEN);
+        }
         n->status.is_current = false;
         set_running(g, node, GROUP_UNSURE, detail);
         silence_miss_status(g, node, requested_ms);
