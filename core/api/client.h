@@ -56,7 +56,7 @@ struct control_client {
     struct event *free_event;       /* frees this API client later, from the event loop */
     bool may_act;
     char who[64];  /* user name: "root", "uid 1000", or the name of a token */
-    char via[160]; /* origin of the request: "socket", "API from 10.0.0.5" */
+    char via[160]; /* origin of the request: "the command line", "API from 10.0.0.5" */
     struct control_wait wait;
     struct control_async *async;
     struct control_client *prev, *next;

@@ -302,7 +302,8 @@ struct control_client *control_open_client(
 struct control_client *api_open_client(
     struct api *api, struct evhttp_request *request, const struct api_caller *caller)
 {
-    struct control_client *client = control_open_client(api->control, caller->name, "socket");
+    struct control_client *client =
+        control_open_client(api->control, caller->name, "the command line");
 
     client->request = request;
     client->may_act = caller->may_act;

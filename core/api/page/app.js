@@ -193,10 +193,17 @@ async function reload_all_groups() {
 
 const is_unauthorized = error => error instanceof ApiError && error.status === 401;
 
+// A link can sign in with #token=…, which a browser does not send to any server.
+const has_token_in_url = () => location.hash.startsWith("#token=");
+
 async function start_session() {
     stream?.stop();
     stream = null;
     known.error = null;
+    if (has_token_in_url()) {
+        set_token(decodeURIComponent(location.hash.slice("#token=".length)));
+        window.history.replaceState(null, "", location.pathname);
+    }
     try {
         known.me = await get_json("whoami");
         [known.machine] = await Promise.all([get_json("machine").then(({ machine }) => machine), reload_all_groups()]);
@@ -329,6 +336,7 @@ document.addEventListener("input", ({ target }) => {
 });
 
 addEventListener("hashchange", ({ oldURL, newURL }) => {
+    if (has_token_in_url()) return void start_session();
     on_route_change();
     if (oldURL.split("?")[0] === newURL.split("?")[0]) return; // only the filter has changed
     document.getElementById("main").focus();

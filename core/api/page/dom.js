@@ -71,7 +71,7 @@ export function create_icon(name) {
 }
 
 export const create_owner_icon = () => el("svg.icon.baton", { viewBox: "0 0 16 16", role: "img", "aria-label": "active node" },
-    el("rect", { x: 6, y: 0, width: 4, height: 16, rx: 2, transform: "rotate(40 8 8)" }));
+    el("path", { d: "M8 .8l2.2 4.7 5.1.6-3.8 3.5 1 5.1L8 12.2l-4.5 2.5 1-5.1L.7 6.1l5.1-.6z" }));
 
 const units = [[86400e3, "day", "days"], [3600e3, "h", "h"], [60e3, "min", "min"], [1e3, "s", "s"]];
 

@@ -23,7 +23,7 @@ export const state_words = { FailingOver: "Failing over", FailingBack: "Failing 
 export const format_node_state = node => (node.maintenance && node.state === "Degraded" ? "In maintenance" : state_words[node.state] ?? node.state);
 
 const step_words = {
-    "before-move": "Ask the hooks", status: "Check the status", sync: "Sync the share", grant: "Grant ownership to",
+    "before-move": "Ask the hooks", status: "Check the status", sync: "Sync the share", grant: "Allow the start on",
     release: "Release ownership", "fence-status": "Check the power by",
 };
 
@@ -64,7 +64,7 @@ export function describe_history_row(row) {
     case "step-begin": return ["step", `${row.name} on ${row.node}${row.text ? `: ${row.text}` : ""}`, "idle"];
     case "step-end": return [row.name, `on ${row.node}: ${row.outcome}${row.text ? `, ${row.text}` : ""}`,
         bad ? "fail" : "ok"];
-    case "grant": return ["grant", `${row.node} owns the group, epoch ${row.epoch}: ${row.text ?? ""}`, "baton"];
+    case "grant": return ["active", `${row.node} becomes the active server: ${row.text ?? ""}`, "baton"];
     case "drill": return [`drill ${row.name}`, row.text ?? "", { done: "ok", failed: "fail", began: "move" }[row.name] ?? "idle"];
     case "observation": return [row.name, `${row.node}: ${row.outcome}, ${row.text ?? ""}`, row.outcome];
     default: {

@@ -70,13 +70,15 @@ static void describe_service(const json_t *group, struct headline *headline)
     } else if (member_equals(group, "serves", "yes")) {
         APPEND(headline->state, "runs on %s", get_string(group, "served_by"));
     } else {
-        APPEND(headline->state, "%s DOWN", member_equals(group, "serves", "no") ? "is" : "may be");
+        bool is_proven = member_equals(group, "serves", "no");
+
+        APPEND(headline->state, "%s DOWN", is_proven ? "is" : "may be");
         if (member_is_true(group, "partial")) {
             APPEND(headline->state, "in part");
         }
         if (down_ms >= 1000) {
             APPEND(
-                headline->state, "for %s",
+                headline->state, is_proven ? "for %s" : "(%s so far)",
                 date_format_duration(down_ms / 1000 * 1000, span, sizeof span));
         }
     }

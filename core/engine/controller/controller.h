@@ -97,7 +97,7 @@ enum baton_err controller_announce_address(
 void controller_set_endpoint(struct controller *controller, int node, const struct site *site);
 
 /* Executes an operator's command. `node` may be GROUP_NOBODY. `by` names the requester ("root via
- * socket"); `reason` may be NULL if the command needs none. May return BATON_REFUSED, or
+ * the command line"); `reason` may be NULL if the command needs none. May return BATON_REFUSED, or
  * BATON_ALREADY if the command asks for what is already so. */
 enum baton_err controller_run_command(
     struct controller *controller, enum group_command command, int node, bool force, const char *by,

@@ -1,18 +1,25 @@
 # shellcheck shell=sh
 # summarize_log: prints the gist of the log on stdin in one line of at most 200 characters. That is its last three lines,
 # preceded by the first error and the line after it: many programs end with a summary or with their clean-up.
+# Repeated lines count once.
 summarize_log() {
     awk 'NF {
             sub(/[.]$/, "")
+            sub(/^[0-9]+[-\/][0-9]+[-\/][0-9]+[ T]+[0-9:.]+( [A-Z]+ \[[0-9]+\])? /, "") # the time and the PID
             $1 = $1 # squeezes white space
+            if (is_known[$0]++) next
             line[++count] = $0
             has_keyword = tolower($0) ~ /(^|[^a-z_\/-])(error|fatal|emerg|panic)([^a-z_.]|$)/
-            if (!first && has_keyword && !/error log/) first = count
+            is_worse = /(FATAL|PANIC):/ && line[first] !~ /(FATAL|PANIC):/
+            if ((!first && has_keyword && !/error log/) || is_worse) first = count
         }
         END {
+            # PostgreSQL logs the cause just before its FATAL.
+            if (line[first] ~ /FATAL:/ && line[first - 1] ~ /^LOG: / && line[first - 1] !~ /listening|starting/) first--
             for (i = 1; i <= count; i++) {
                 is_error = first && i >= first && i <= first + 1
-                if (is_error || i > count - 3) all = all (all == "" ? "" : " | ") line[i]
+                fits = !first || length(all line[i]) < 197
+                if (is_error || (i > count - 3 && fits)) all = all (all == "" ? "" : " | ") line[i]
                 if (i == first && length(all) > 200) all = line[i]
             }
             start = 1

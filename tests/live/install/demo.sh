@@ -8,8 +8,9 @@ story=$(DEMO_BUILT=$(realpath "$1") "$(dirname "$0")/../../../tools/demo" </dev/
 status=$?
 echo "$story"
 for line in 'kill -9' 'Active → Degraded: .*(default.lua:' 'Standby → FailingOver: .*(default.lua:' 'FailingBack → Active' \
-    'hook fence' '10-announce: mail now runs on server02' 'all of them' 'Try next'; do
-    grep -q -- "$line" <<<"$story" || { echo "the story lacks: $line" && status=1; }
+    'hook fence' '10-announce: mail now runs on server02' 'all of them' 'Try next' heartbeat=0.1; do
+    grep -q -- "$line" <<<"${story//$'\n'                      / }" || { echo "the story lacks: $line" && status=1; }
 done
 [[ $story != *$'\e'* ]] || { echo "a pipe gets escape sequences" && status=1; }
+[ "$(LC_ALL=C.UTF-8 wc -L <<<"$story")" -le 100 ] || { echo "a line has over 100 characters" && status=1; }
 exit $status

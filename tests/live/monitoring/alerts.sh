@@ -141,7 +141,7 @@ start_daemon ignore.log
 wait_for 20 owner_is server01 || fail "server01 is not adopted"
 run_baton alert files down --node server01 --reason 'port 25 does not answer' >"$work/said" || fail "baton alert is refused"
 check "the output does not say how to enable moves by alerts" grep -q 'the alarm causes no move: .*"command"' "$work/said"
-check "the history does not have the alert" history_has 'via socket): port 25 does not answer'
+check "the history does not have the alert" history_has 'via the command line): port 25 does not answer'
 check "an alarm moved the service" owner_is server01
 
 echo "$passed passed, 0 failed"

@@ -13,7 +13,7 @@ const playwright = createRequire(import.meta.url)("../../../build/npm/playwright
 const runBaton = (...words) => execFileSync(baton, words, { encoding: "utf8" }).trim();
 
 const browser = await playwright.chromium.launch({ executablePath: chromium, args: ["--disable-background-networking"] });
-const page = await browser.newPage({ ignoreHTTPSErrors: true, viewport: { width: 1160, height: 535 } });
+const page = await browser.newPage({ ignoreHTTPSErrors: true, viewport: { width: 1160, height: 557 } });
 const token = runBaton("token", "add", "anna", "--role", "operator");
 await page.addInitScript(text => sessionStorage.setItem("token", text), token);
 await page.goto(address);
@@ -22,6 +22,7 @@ await page.getByText("server02 is ready").first().waitFor();
 const month = makeMonth();
 const group = addProbes(JSON.parse(runBaton("status", "--json")).groups[0]);
 group.name = "mail";
+group.problems = []; // The sample has a fence.
 group.nodes.forEach((node, i) => {
     node.address = `10.9.0.${i + 1}`;
     node.for_ms = Date.now() - month.incidents.at(-1).ended_ms;

@@ -36,7 +36,7 @@ check "a dry run" prints server02 failover --dry-run
 check "an alarm" lab_baton alert mail clear
 check "a move shows its progress" prints '"event": ?"step"' failover --wait --json --reason patch
 check "and is done" wait_for 30 lab_all_well server02
-check "the history says by whom" prints 'root.* via socket on server01: patch' history mail
+check "the history says by whom" prints 'root.* via the command line on server01: patch' history mail
 check "one mail, and none for the handovers at the start" messages_expect 'planned work: failover'
 
 signal_batond server03 STOP

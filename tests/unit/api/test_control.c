@@ -208,7 +208,7 @@ TEST(command_reaches_the_group_with_user_and_reason)
     json_decref(send_request("POST /v1/groups/mail/confirm-stopped "
                              "{\"node\":\"server02\",\"reason\":\"unplugged\",\"by\":\"alice\"}"));
     ck_logged("confirm-stopped by alice (");
-    ck_logged("via socket: unplugged");
+    ck_logged("via the command line: unplugged");
     assert_error(
         "POST /v1/groups/mail/confirm-stopped {\"node\":\"server01\",\"reason\":\"r\"}", "refused",
         "still runs the service");

@@ -88,10 +88,10 @@ void change_print_leaving(const struct change *change)
                 change->wizard.out, "  - take Baton's files off %s%s\n", node->name,
                 describe_key_removal(change, last, node));
             fprintf(
-                change->wizard.out, "  - %s the service at boot on %s\n",
+                change->wizard.out, "  - %s the resources that Baton moves at boot on %s\n",
                 change->removes_group && node - group->node == change_find_owner(change, last)
-                    ? "enable"
-                    : "disable",
+                    ? "start"
+                    : "start none of",
                 node->name);
         }
     }

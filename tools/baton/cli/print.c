@@ -74,7 +74,9 @@ const char *format_step_name(const json_t *step, char *text, size_t size)
 {
     const char *what = json_text_at(step, "what"), *action = json_text_at(step, "action");
 
-    if (action[0] == '\0') {
+    if (strcmp(what, "grant") == 0) {
+        snprintf(text, size, "allow the start");
+    } else if (action[0] == '\0') {
         snprintf(text, size, "%s", what);
     } else if (
         strcmp(what, "start") == 0 || strcmp(what, "stop") == 0 || strcmp(what, "kill") == 0) {

@@ -43,8 +43,7 @@ static void format_details(const json_t *row, char *text, size_t size)
     }
     append_text(text, size, " ", json_text_at(row, "outcome"));
     if (grant) {
-        snprintf(step, sizeof step, "gets epoch %lld", (long long)json_int_at(row, "epoch"));
-        append_text(text, size, " ", step);
+        append_text(text, size, " ", "becomes the active server");
     }
     append_text(text, size, ": ", json_text_at(row, "text"));
 }

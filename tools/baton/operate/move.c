@@ -42,16 +42,34 @@ static void print_step(const json_t *step)
     bool running = strcmp(status, "running") == 0;
     char words[192];
 
-    /* On a terminal, the result of a step overwrites its "running" line. */
+    /* On a terminal, the result of a step overwrites its "running" line. A pipe gets only the
+     * result. */
+    if (running && !ansi_is_enabled()) {
+        return;
+    }
     printf("%s", ansi_is_enabled() ? "\r\033[K" : "");
     printf(
         "  %s%s%s %lld. %s on %s", ansi_status_colour(status), get_step_symbol(status),
         ansi_reset(), (long long)json_int_at(step, "step") + 1,
         format_step_name(step, words, sizeof words), json_text_at(step, "node"));
     print_step_result(stdout, step, !running);
-    if (!running || !ansi_is_enabled()) {
+    if (!running) {
         putchar('\n');
     }
+}
+
+/* Returns false for a notice that the heading, the steps or the result repeat. */
+static bool is_news(const char *notice)
+{
+    static const char *const repeated[] = {
+        "transition", "failover", "failback", "completed", "drilled"};
+
+    for (size_t i = 0; i < sizeof repeated / sizeof repeated[0]; i++) {
+        if (strcmp(notice, repeated[i]) == 0) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static void print_event(const json_t *line)
@@ -69,9 +87,7 @@ static void print_event(const json_t *line)
         printf("%s: %s\n", json_text_at(line, "group"), json_text_at(line, "text"));
     } else if (strcmp(event, "step") == 0) {
         print_step(line);
-    } else if (
-        strcmp(json_text_at(line, "notice"), "transition") != 0 &&
-        strcmp(json_text_at(line, "notice"), "drilled") != 0) { /* the result repeats it */
+    } else if (is_news(json_text_at(line, "notice"))) {
         printf(
             "%s  %s: %s\n", ansi_is_enabled() ? "\r\033[K" : "", json_text_at(line, "notice"),
             json_text_at(line, "text"));
@@ -90,11 +106,10 @@ static int print_result(const struct args *args, const json_t *line)
         printf("%s\n", json_text_at(line, "text"));
     } else if (json_object_get(line, "took_ms") != NULL) {
         printf(
-            "%s owns %s%s%s now, epoch %lld, after %s\n",
+            "%s owns %s%s%s now, after %s\n",
             json_text_at(line, "active_node")[0] != '\0' ? json_text_at(line, "active_node")
                                                          : "nobody",
-            ansi_bold(), args->arg[0], ansi_reset(), (long long)json_int_at(line, "epoch"),
-            json_duration_text(line, "took_ms").text);
+            ansi_bold(), args->arg[0], ansi_reset(), json_duration_text(line, "took_ms").text);
     } else if (json_object_get(line, "text") != NULL) {
         printf("%s: %s\n", args->arg[0], json_text_at(line, "text"));
     }

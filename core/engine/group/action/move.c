@@ -105,8 +105,8 @@ static void announce_end(
             "%s to %s %s: %s", move_title(g), target, move->granted ? "failed" : "cancelled", why);
     } else {
         effects_add_notice(
-            fx, GROUP_NOTICE_COMPLETED, move->target, "%s to %s done in %lld ms, epoch %lld",
-            move_title(g), target, (long long)(g->now_ms - move->began_ms), (long long)g->epoch);
+            fx, GROUP_NOTICE_COMPLETED, move->target, "%s to %s done in %lld ms", move_title(g),
+            target, (long long)(g->now_ms - move->began_ms));
     }
 }
 

@@ -198,9 +198,7 @@ void node_adopt(struct group *g, struct group_effects *fx, int node, const char 
         node_apply_transition(g, fx, node, FSM_FORGOTTEN, why);
     }
     node_apply_transition(g, fx, node, FSM_ADOPTED, why);
-    effects_add_notice(
-        fx, GROUP_NOTICE_ADOPTED, node, "%s owns the group with epoch %lld: %s", n->name,
-        (long long)g->epoch, why);
+    effects_add_notice(fx, GROUP_NOTICE_ADOPTED, node, "%s owns the group: %s", n->name, why);
 }
 
 /* An external alarm stays open until its all-clear, and is not repeated like a probe. */

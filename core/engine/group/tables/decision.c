@@ -56,7 +56,7 @@ static const struct decision_row rows[] = {
     { 68, PARTIAL | READY | REPAIRABLE, ALONE | HIDDEN | FENCEABLE,                                     DECISION_REPAIR,  DECISION_OWNER,        "the service is down; Baton first tries to repair it on the active node" },
     { 70, PARTIAL | READY,              ALONE | HIDDEN | AWAY | FENCEABLE | REPAIRABLE,                 DECISION_START,   DECISION_OWNER,        "the active node does not serve, so Baton starts its missing resources" },
     { 72, PARTIAL | READY | AWAY,       ALONE | HIDDEN | FENCEABLE | REPAIRABLE | ASK | FAILED_STOP,    DECISION_STOP,    DECISION_OWNER,        "another server is to take over; Baton first stops the active node" },
-    { 80, CLEAR | READY,                ALONE | HIDDEN | ASK,                                           DECISION_START,   DECISION_NEXT,         "the service is stopped on all servers, so Baton starts it on the best one" },
+    { 80, CLEAR | READY,                ALONE | HIDDEN | ASK,                                           DECISION_START,   DECISION_NEXT,         "no server is active, so Baton activates the best one" },
     /* No operation on the service is due. */
     { 18, UPKEEP,                       KNOWN,                                                          DECISION_REPAIR,  DECISION_TO_REPAIR,    "no other operation is due, so Baton runs the policy's remediation on this node" },
     { 27, CLEAR | OTHER | OTHERS,       KNOWN,                                                          DECISION_NOTIFY,  DECISION_OTHER_ONE,    "several servers run the service; you decide which one stays" },

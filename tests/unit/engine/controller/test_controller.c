@@ -257,7 +257,7 @@ TEST(the_service_dies_and_the_standby_takes_over)
         "  16.40 step: start address on server02\n"
         "  16.50 step: start address on server02: ok: address is running\n"
         "  16.50 transition: server02 FailingOver → Active: failover done in 454 ms\n"
-        "  16.50 completed: failover to server02 done in 454 ms, epoch 2\n"
+        "  16.50 completed: failover to server02 done in 454 ms\n"
         "  16.50 up: clients are served by server02\n"
         "  18.00 probe: smtp unknown → ok: answered\n");
     tear_down();

@@ -45,7 +45,7 @@ TEST(only_serving_node_is_adopted_without_any_step)
         &s, "server01 Unknown → Standby: all well\n"
             "  grant epoch 1 to server02\n"
             "server02 Unknown → Active: only this server runs the service, so Baton adopts it\n"
-            "[adopted] server02 owns the group with epoch 1: only this server runs the service, so "
+            "[adopted] server02 owns the group: only this server runs the service, so "
             "Baton adopts it\n");
     fixture_end(&s);
 }
@@ -62,7 +62,7 @@ TEST(a_recorded_owner_that_serves_keeps_its_epoch)
     fixture_advance(&s, 3000);
     fixture_expect(
         &s, "server01 Unknown → Active: the node serves, and is the recorded owner\n"
-            "[adopted] server01 owns the group with epoch 1: the node serves, and is the recorded "
+            "[adopted] server01 owns the group: the node serves, and is the recorded "
             "owner\n"
             "server02 Unknown → Standby: all well\n");
     fixture_end(&s);
@@ -78,16 +78,15 @@ TEST(preferred_healthy_node_starts_once_all_nodes_report_stopped)
     fixture_expect(
         &s, "server01 Unknown → Standby: all well\n"
             "server02 Unknown → Standby: all well\n"
-            "server01 Standby → FailingOver: the service is stopped on all servers, so Baton "
-            "starts it on the best one\n"
-            "[failover] start begins: nobody → server01: the service is stopped on all servers, so "
-            "Baton starts it on the best one\n"
+            "server01 Standby → FailingOver: no server is active, so Baton activates the best one\n"
+            "[failover] start begins: nobody → server01: no server is active, so Baton activates "
+            "the best one\n"
             "  grant epoch 1 to server01\n"
 
             "  start mail on server01\n"
             "  start address on server01\n"
             "server01 FailingOver → Active: start done in 200 ms\n"
-            "[completed] start to server01 done in 200 ms, epoch 1\n");
+            "[completed] start to server01 done in 200 ms\n");
     fixture_end(&s);
 }
 
@@ -157,7 +156,7 @@ TEST(status_from_before_a_suspend_causes_no_start)
     fixture_advance(&s, 3000);
     ck_assert_int_eq(s.split_brains, 0);
     ck_assert_int_eq(s.group->owner, 1);
-    ck_traced("[adopted] server02 owns the group with epoch 1: only this server runs the service");
+    ck_traced("[adopted] server02 owns the group: only this server runs the service");
     fixture_end(&s);
 }
 
@@ -189,8 +188,9 @@ TEST(split_brain_is_resolved_in_favour_of_the_recorded_owner)
     fixture_set_running(&s, 1, true);
     fixture_boot(&s);
     fixture_advance(&s, 4000);
-    ck_traced("[adopted] server02 owns the group with epoch 7: the node serves, and is the "
+    ck_traced("[adopted] server02 owns the group: the node serves, and is the "
               "recorded owner");
+    ck_assert_int_eq(s.group->epoch, 7);
     ck_traced("[unexpected-instance] server01 runs an unexpected instance");
     ck_assert(fixture_is_stopped(&s, 0) && fixture_is_running(&s, 1));
     ck_assert_int_eq(s.group->node[0].fsm.state, FSM_STANDBY);
@@ -436,7 +436,7 @@ TEST(a_failover_stops_confirms_grants_starts_in_this_order)
             "  start mail on server02\n"
             "  start address on server02\n"
             "server02 FailingOver → Active: failover done in 500 ms\n"
-            "[completed] failover to server02 done in 500 ms, epoch 2\n");
+            "[completed] failover to server02 done in 500 ms\n");
     ck_assert(fixture_is_stopped(&s, 0) && fixture_is_running(&s, 1));
     fixture_end(&s);
 }
@@ -1123,7 +1123,7 @@ TEST(failback_runs_the_hooks_and_then_its_steps_in_order)
             "  start mail on server01\n"
             "  start address on server01\n"
             "server01 FailingBack → Active: failback done in 700 ms\n"
-            "[completed] failback to server01 done in 700 ms, epoch 3\n");
+            "[completed] failback to server01 done in 700 ms\n");
     fixture_end(&s);
 }
 

@@ -128,7 +128,8 @@ TEST(serving_node_is_adopted_and_never_reported_as_an_unexpected_instance)
     fixture_set_running(&s, 1, true);
     fixture_advance(&s, 3000);
     ck_traced("server01 Degraded → Degraded: another tool has moved the service");
-    ck_traced("[adopted] server02 owns the group with epoch 8");
+    ck_traced("[adopted] server02 owns the group");
+    ck_assert_int_eq(s.group->epoch, 8);
     ck_assert(!trace_contains("[unexpected-instance]") && !trace_contains("  stop"));
     fixture_set_health(&s, 0, GROUP_YES, "all well");
     fixture_advance(&s, 3000);
@@ -311,15 +312,15 @@ TEST(first_start_is_reported_and_the_serving_node_is_adopted)
     s.setup.shadow = s.steps_in_trace = true;
     fixture_boot(&s);
     fixture_advance(&s, 30000);
-    ck_traced("[shadowed] would have started the service on server01, epoch 1: the service is "
-              "stopped on all servers, so Baton starts it on the best one");
+    ck_traced("[shadowed] would have started the service on server01, epoch 1: no server is "
+              "active, so Baton activates the best one");
     ck_assert(fixture_is_stopped(&s, 0) && fixture_is_stopped(&s, 1));
     ck_assert_int_eq(
         fixture_propose(&s, 0, FSM_PROMOTE, "nobody owns the group", NULL), BATON_REFUSED);
     s.trace[0] = '\0';
     fixture_set_running(&s, 1, true);
     fixture_advance(&s, 3000);
-    ck_traced("[adopted] server02 owns the group with epoch 1");
+    ck_traced("[adopted] server02 owns the group");
     fixture_end(&s);
 }
 

@@ -104,7 +104,7 @@ TEST(metrics_list_the_problems)
 TEST(status_of_a_blocked_group_gives_advice)
 {
     cli_run("status empty --details");
-    cli_expect("empty may be DOWN for 1 min 30 s. server01 does not answer. ");
+    cli_expect("empty may be DOWN (1 min 30 s so far). server01 does not answer. ");
     cli_expect("BLOCKED (unconfirmed) for 1 min 25 s");
     cli_expect("baton confirm-stopped empty server01 --reason");
 }
@@ -164,7 +164,7 @@ TEST(drill_is_planned_shown_and_cancelled)
     cli_run("drill mail --at +2h --reason quarterly");
     cli_expect_exit(0);
     cli_expect("drill planned for 20");
-    cli_expect("via socket: quarterly");
+    cli_expect("via the command line: quarterly");
     cli_run("status mail --why");
     cli_expect("drill planned for 20");
     cli_run("drill mail --at +3h");
@@ -266,12 +266,11 @@ TEST(a_move_shows_its_steps_in_plain_words_in_a_pipe)
     cli_run("failover mail --to server02 --wait");
     cli_expect_exit(0);
     cli_expect("move of mail from server01 to server02\n");
-    cli_expect("stop address on server01\n");
     cli_expect("stop address on server01, 100 ms\n");
-    cli_expect("done    5. grant on server02");
-    cli_expect("running 6. start postfix on server02\n");
+    cli_expect("done    5. allow the start on server02");
+    ck_assert_ptr_null(strstr(cli_out, "running 6."));
     cli_expect("done    6. start postfix on server02, 100 ms\n");
-    cli_expect("server02 owns mail now, epoch 2");
+    cli_expect("server02 owns mail now, after");
     cli_expect_not("\033");
     cli_expect_not("✓");
 }
@@ -416,7 +415,7 @@ TEST(check_says_in_one_line_what_is_wrong_and_what_to_do)
     ck_assert_ptr_eq(strchr(cli_out, '\n') + 1, cli_out + strlen(cli_out));
     cli_run("check empty");
     cli_expect_exit(2);
-    cli_expect("BATON CRITICAL - empty may be DOWN for 1 min 30 s.");
+    cli_expect("BATON CRITICAL - empty may be DOWN (1 min 30 s so far).");
     cli_expect("Is server01 off? Then: baton confirm-stopped empty server01");
     cli_run("check"); /* all groups: the worst counts, healthy ones are omitted */
     cli_expect_exit(2);
@@ -591,7 +590,7 @@ TEST(the_decisions_are_printed_without_a_daemon)
 
     cli_run("fsm --decisions --socket /nonexistent");
     cli_expect_exit(0);
-    cli_expect("the service is stopped on all servers, so Baton starts it on the best one");
+    cli_expect("no server is active, so Baton activates the best one");
     cli_run("fsm --decisions --format dot");
     cli_expect_exit(2);
     cli_expect("a table, not a graph");

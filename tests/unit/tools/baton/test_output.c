@@ -278,7 +278,7 @@ static const struct {
      ROWS,
      110,
      {"11-14 22:13:20  server01  stop smtp (attempt 2) fail: asked", "failover begins: smtp failed",
-      "failover done: in 2 s", "Active -> Degraded", "server01  gets epoch 8"}},
+      "failover done: in 2 s", "Active -> Degraded", "server01  becomes the active server"}},
     {"history mail --follow",
      ROWS,
      0,

@@ -1,0 +1,23 @@
+// For demo.sh: the link signs in, the page follows a failure, and its commands are accepted.
+import assert from "node:assert";
+import { execFileSync } from "node:child_process";
+import { createRequire } from "node:module";
+
+const [url, lab, chromium] = process.argv.slice(2);
+const playwright = createRequire(import.meta.url)("../../../build/npm/playwright-core");
+const browser = await playwright.chromium.launch({ executablePath: chromium, args: ["--disable-background-networking"] });
+const page = await browser.newPage();
+
+await page.goto(url);
+await page.getByText("server02 is ready").first().waitFor();
+assert(!page.url().includes("token"), "the token stays in the address bar");
+
+execFileSync(lab, ["kill-service", "server01"]);
+await page.getByText(/runs on server02/i).first().waitFor();
+
+const status = await page.evaluate(async () => {
+    const headers = { Authorization: "Bearer " + sessionStorage.getItem("token"), "Content-Type": "application/json" };
+    return (await fetch("/v1/groups/mail/pause", { method: "POST", headers, body: '{"reason":"a test"}' })).status;
+});
+assert(status < 300, `a command gets the status ${status}`);
+await browser.close();
