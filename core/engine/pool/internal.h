@@ -52,7 +52,7 @@ struct pool_group { /* the controller pool's state for one group */
     struct pool *pool;
     int index; /* index into the controller pool's groups */
     enum pool_assignment has;
-    bool may_be_locked; /* etcd has not answered the last attempt to acquire the group */
+    bool may_be_locked; /* by this member: an acquire had no reply, or a write was refused */
     struct pool_set *set;
     struct pool_group *next_in_set;
     uint64_t request; /* id of the pending etcd request to acquire or release the group */

@@ -92,6 +92,7 @@ static void on_release_reply(void *arg, uint64_t request, const struct world_res
     (void)request;
     group->request = 0;
     group->has = result->outcome == WORLD_UNKNOWN ? POOL_RELEASING : POOL_OTHERS;
+    group->may_be_locked = result->outcome == WORLD_FAIL;
 }
 
 /* Releases the group, but only once the store has its complete state for the next controller. */
@@ -117,6 +118,7 @@ void pool_drop_group(struct pool_group *group, const char *why)
 {
     char text[GROUP_TEXT_MAX + 64];
 
+    group->may_be_locked = true;
     if (group->has == POOL_OURS) {
         snprintf(text, sizeof text, "this controller no longer manages the group: %s", why);
         pool_log(group->pool, WORLD_WARNING, group, text);
