@@ -48,6 +48,11 @@ list_files() {
     done
 }
 changes_nothing() { list_files >"$LAB_DIR/before" && ends "$@" && list_files | diff "$LAB_DIR/before" -; }
+# Leaves out the true warning that the group has only one server, between `remove` and `add`.
+list_alarms() {
+    grep -rL -e 'two servers or more' -e 'Subject.*resolved: a failover is at risk' "$MAILBOX" |
+        xargs grep -E 'Subject.*(fail|DOWN)'
+}
 has_account() { lab_on "$1" sh -c 'id baton-login || ls /etc/sudoers.d/baton-login || ls /var/lib/baton-login'; }
 accounts_are() { [ "$(lab_on server03 grep -oP 'ssh user="\K[^"]*' /etc/baton/baton.xml | xargs)" = "$*" ]; }
 
@@ -76,7 +81,7 @@ require "it is added again" ends 0 "server02 is ready" add "$(lab_address server
 check "... with the account that fits it" accounts_are alice baton-login
 check "the service moves there" lab_baton failover --wait
 check "the test message has arrived" messages_expect TEST
-check "no message reports a failure" not grep -rE 'Subject.*(fail|DOWN)' "$MAILBOX"
+check "no message reports a failure" not list_alarms
 check "the group is removed" ends 0 "no longer guards" remove redis-server --yes
 check "... with Baton's account" not has_account server02
 check "... and its key" not lab_on server01 sh -c 'grep baton ~alice/.ssh/authorized_keys'
