@@ -64,7 +64,6 @@ void owner_grant(struct group *g, struct group_effects *fx);
 void owner_release(struct group *g, struct group_effects *fx, const char *why);
 /* Called before an operator's resume ends a pause or a block. May refuse the resume. */
 enum baton_err owner_resume(struct group *g, struct group_effects *fx, struct baton_error *error);
-/* Notes an unplanned move at the current time. */
 /* Appends the time of a move to a list, and drops the oldest if the list is full. */
 void owner_append_time(int64_t list[GROUP_MOVES_MAX], int *count, int64_t at_ms);
 /* Handles a node's fencing token. One of a second controller blocks the group. */
