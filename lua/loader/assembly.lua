@@ -66,6 +66,7 @@ local function complete_transitions(list, transitions, only_if)
             t.when = conditions.apply(for_active_node(conditions.apply(reason, t.only_if)), only_if)
         end
         t.name, t.only_if = nil, nil
+        t.is_builtin = not guard_text.has_own_function(t.when)
         t.only_waits = t.to == "FailingOver" and guard_text.only_waits(t.when)
         if t.from == "Standby" then
             t.fallback = guards.all(guards.active_unhealthy_for(delay), guards.witness_delay(WITNESS_DELAY))

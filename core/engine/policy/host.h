@@ -185,6 +185,7 @@ enum host_read_kind {  /* a field that a policy can read; from READ_STATUS on, a
     READ_VALUE,
     READ_DETAIL,
     READ_RUN,
+    READ_LONG_RUN, /* stands for READ_RUN once the same result has repeated for a minute */
     READ_SINCE_AGE,
     READ_SEEN_AGE,
     READ_LAST,
@@ -198,7 +199,9 @@ struct host_read { /* a field that a policy function read, and its value (string
 struct host_read_log { /* the fields that the running policy function has read */
     bool open;         /* a health, guard or `when` function is running */
     bool cacheable;    /* the policy function's result may be cached */
+    bool is_builtin;   /* the function has no code of the user */
     bool read_age;     /* the policy function read an age, which changes with the clock */
+    bool read_old;     /* a built-in function read an age or a run of over a minute */
     int count;
     struct host_read read[HOST_READS_MAX];
 };
@@ -683,7 +686,7 @@ struct host_memo *memo_find(struct policy *policy, enum host_verdict verdict, in
 bool memo_get_verdict(
     const struct policy *policy, const struct host_memo *memo, struct policy_verdict *verdict);
 /* Starts recording which fields a policy function reads. memo_store_verdict ends the recording. */
-void memo_begin_recording(struct policy *policy);
+void memo_begin_recording(struct policy *policy, bool is_builtin);
 void memo_store_verdict(
     struct policy *policy, struct host_memo *memo, const struct policy_verdict *verdict);
 /* Records that the running policy function read a field, so its cached result depends on that. */

@@ -6,6 +6,11 @@
 
 #define REASON_CACHE_MS 1000 /* how long a result with a text like "healthy for 12 s" is cached */
 
+/* Baton's own functions return the time at which their answer changes, or compare only recent
+ * results. So an old age, or a long run of equal results, changes little more than their text. */
+#define OLD_MS       60000
+#define OLD_CACHE_MS 5000
+
 /* ---- Current values of fields; an age is represented by its start time ------------------- */
 
 static uint64_t double_to_bits(double number)
@@ -26,9 +31,16 @@ static uint64_t hash_move_times(const struct group *group)
     return hash;
 }
 
-static uint64_t probe_field_value(const struct group *group, const struct host_read *read)
+static bool has_long_run(const struct policy *policy, const struct host_read *read)
 {
-    const struct group_health *health = &group->node[read->node].health.probe[read->probe];
+    int run = policy->group->node[read->node].health.probe[read->probe].run;
+
+    return run * policy->table.probe[read->probe].every_ms >= OLD_MS;
+}
+
+static uint64_t probe_field_value(const struct policy *policy, const struct host_read *read)
+{
+    const struct group_health *health = &policy->group->node[read->node].health.probe[read->probe];
 
     switch ((enum host_read_kind)read->what) {
     case READ_STATUS:
@@ -42,6 +54,8 @@ static uint64_t probe_field_value(const struct group *group, const struct host_r
         return text_hash(TEXT_HASH, health->detail);
     case READ_RUN:
         return (uint64_t)health->run;
+    case READ_LONG_RUN:
+        return has_long_run(policy, read) ? health->last : UINT64_MAX;
     case READ_SINCE_AGE:
         return (uint64_t)health->since_ms;
     case READ_SEEN_AGE:
@@ -117,7 +131,7 @@ static uint64_t field_value(const struct policy *policy, const struct host_read 
     case READ_FAILED:
         return group_failed_probes(group, read->node);
     default:
-        return probe_field_value(group, read);
+        return probe_field_value(policy, read);
     }
 }
 
@@ -135,6 +149,19 @@ static bool is_time_dependent(const struct policy *policy, enum host_read_kind w
            (what == READ_DOWN_AGE && policy->group->down_since_ms != GROUP_NEVER_MS);
 }
 
+static bool is_old_age(const struct policy *policy, const struct host_read *read)
+{
+    switch ((enum host_read_kind)read->what) {
+    case READ_DOWN_AGE:
+    case READ_STATE_AGE:
+    case READ_HEALTH_AGE:
+    case READ_SINCE_AGE:
+        return (int64_t)field_value(policy, read) <= policy->group->now_ms - OLD_MS;
+    default:
+        return false;
+    }
+}
+
 void memo_record_read(struct policy *policy, enum host_read_kind what, int node, int probe)
 {
     struct host_read_log *read_log = &policy->read_log;
@@ -143,7 +170,14 @@ void memo_record_read(struct policy *policy, enum host_read_kind what, int node,
     if (!read_log->open || what == READ_CONSTANT) {
         return;
     }
-    read_log->read_age = read_log->read_age || is_time_dependent(policy, what);
+    if (read_log->is_builtin && what == READ_RUN && has_long_run(policy, &read)) {
+        read.what = READ_LONG_RUN;
+        read_log->read_old = true;
+    } else if (read_log->is_builtin && is_old_age(policy, &read)) {
+        read_log->read_old = true;
+    } else if (is_time_dependent(policy, what)) {
+        read_log->read_age = true;
+    }
     for (int i = 0; i < read_log->count; i++) {
         const struct host_read *old = &read_log->read[i];
 
@@ -245,10 +279,11 @@ bool memo_get_verdict(
     return true;
 }
 
-void memo_begin_recording(struct policy *policy)
+void memo_begin_recording(struct policy *policy, bool is_builtin)
 {
     policy->read_log.open = policy->read_log.cacheable = true;
-    policy->read_log.read_age = false;
+    policy->read_log.is_builtin = is_builtin;
+    policy->read_log.read_age = policy->read_log.read_old = false;
     policy->read_log.count = 0;
 }
 
@@ -257,8 +292,11 @@ static int64_t compute_expiry_ms(const struct policy *policy, const struct polic
 {
     int64_t now_ms = policy->group->now_ms;
 
+    if (verdict->again_ms == GROUP_NEVER_MS && policy->read_log.read_age) {
+        return now_ms + 1;
+    }
     if (verdict->again_ms == GROUP_NEVER_MS) {
-        return policy->read_log.read_age ? now_ms + 1 : GROUP_NEVER_MS;
+        return policy->read_log.read_old ? now_ms + OLD_CACHE_MS : GROUP_NEVER_MS;
     }
     return verdict->again_ms < now_ms + REASON_CACHE_MS ? verdict->again_ms
                                                         : now_ms + REASON_CACHE_MS;

@@ -111,6 +111,7 @@ struct policy_transition {
     int line;
     const char *condition; /* the guard as text: "active_unhealthy_for(6)" */
     bool has_function;     /* `when` of a planned move has a function of the policy */
+    bool is_builtin;       /* the whole guard consists of Baton's own guards */
 };
 
 struct policy_resource {

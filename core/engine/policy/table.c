@@ -212,9 +212,9 @@ static const char *read_state_name(lua_State *L, int index, const char *key)
 
 static void read_transition(lua_State *L, int index, int i)
 {
-    static const char *const keys[] = {"from",         "to",        "when",       "helps",
-                                       "fallback",     "condition", "only_waits", "reason",
-                                       "has_function", NULL};
+    static const char *const keys[] = {"from",         "to",         "when",       "helps",
+                                       "fallback",     "condition",  "only_waits", "reason",
+                                       "has_function", "is_builtin", NULL};
     struct policy *policy = host_get_policy(L);
     struct group_transition *transition = &policy->table.rules.transition[i];
     struct host_location place = limits_table_location(L, index);
@@ -235,7 +235,10 @@ static void read_transition(lua_State *L, int index, int i)
         slash != NULL ? slash + 1 : place.file, place.line);
     lua_getfield(L, index, "condition");
     policy->table.transition[i] =
-        (struct policy_transition){place.file, place.line, table_anchor_string(L, -1), false};
+        (struct policy_transition){.file = place.file,
+                                   .line = place.line,
+                                   .condition = table_anchor_string(L, -1),
+                                   .is_builtin = table_get_bool(L, index, "is_builtin", false)};
     transition->only_waits = table_get_bool(L, index, "only_waits", false);
     lua_pop(L, 1);
     policy->guard_ref[i] = store_function(L, index, "when", "a transition");

@@ -575,7 +575,7 @@ static void begin_housekeeping(struct policy_task *task)
     static const struct policy_verdict idle = {.again_ms = GROUP_NEVER_MS};
     struct policy *policy = task->policy;
 
-    memo_begin_recording(policy);
+    memo_begin_recording(policy, false);
     run_ready_tasks(task);
     if (!task->ended || task->failed) {
         memo_mark_uncacheable(policy);

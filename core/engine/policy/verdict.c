@@ -416,6 +416,17 @@ static struct function find_function(const struct policy *policy, enum host_verd
     }
 }
 
+static bool is_builtin(const struct policy *policy, enum host_verdict kind, int i)
+{
+    if (kind == HOST_HEALTH_VERDICT) {
+        return !policy->table.has_own_health;
+    }
+    if (kind == HOST_GUARD_VERDICT) {
+        return policy->table.transition[i].is_builtin;
+    }
+    return kind == HOST_MOVE_VERDICT;
+}
+
 /* Returns true, and writes the reason, if the last function has read a value that is unknown. */
 static bool explain_unmeasured(const struct policy *policy, char why[GROUP_TEXT_MAX])
 {
@@ -498,7 +509,7 @@ enum baton_err verdict_evaluate(
     if (!memo_get_verdict(policy, memo, verdict)) {
         struct function f = find_function(policy, kind, index);
 
-        memo_begin_recording(policy);
+        memo_begin_recording(policy, is_builtin(policy, kind, index));
         memo->failed = !call_with_fallback(policy, &f, node, verdict);
         text_repair_utf8(verdict->why);
         if (memo->failed) {
