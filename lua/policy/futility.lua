@@ -298,7 +298,7 @@ function futility.explain_service_restart(list, node, i, name)
         return runs and observed.last == "failed" and is_answer
     end
     -- The common cause may have ended, and left this service broken. So the active node is restarted now and then.
-    local is_overdue = node.owns_group and node[name].failed and node[name].since_for >= list.settings.restarts_within
+    local is_overdue = node.owns_group and node[name].failed and node[name].since_for >= RECOVERY
     if not is_overdue and is_true_everywhere(name, fails_alike) then
         return ("%s fails on all servers alike, so a restart would not help"):format(name)
     elseif node[name].latency >= futility.HANG then -- The service may be waiting for the file server.

@@ -121,9 +121,10 @@ function Poller:find_excuse(name, ok)
     return nil
 end
 
--- Returns true when clients have gone without an answer for too long, even after `on_unanswered`. Waits.
-function Poller:are_clients_overdue()
-    if not self.clients_due or now() < self.clients_due then
+-- Returns true if a failed probe, which began at `began`, shows that clients have gone without an answer for too long,
+-- even after `on_unanswered`. Waits.
+function Poller:are_clients_overdue(began)
+    if not self.clients_due or began < self.clients_due then
         return false
     end
     local on_unanswered = self.on_unanswered
@@ -141,6 +142,7 @@ function Poller:poll()
         if name == self.list.clients and not self.clients_due then
             self.clients_due = now() + CLIENTS_TIMEOUT
         end
+        local began = now()
         local ok, detail = self:try_probe(name)
         local excuse = not ok and self:find_excuse(name, ok)
         if ok == "error" then
@@ -149,7 +151,7 @@ function Poller:poll()
             self.list:get_start_record():set_probe_passed(name)
         elseif excuse then
             self.warning = ("the probe %s fails (%s), but %s"):format(name, detail, excuse)
-        elseif self:are_clients_overdue() then
+        elseif self:are_clients_overdue(began) then
             return false, "no answer at the floating address: " .. tostring(detail)
         else
             return nil, ("waiting for the probe %s: %s"):format(name, detail)

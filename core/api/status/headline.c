@@ -64,14 +64,13 @@ static void describe_service(const json_t *group, struct headline *headline)
     int64_t down_ms = get_integer(group, "down_for_ms");
     char names[256], span[64];
     int running = problem_join_names(nodes, "status", "running", names);
+    bool is_proven = member_equals(group, "serves", "no");
 
-    if (running > 1 && is_split_brain(group)) {
+    if (running > 1 && is_split_brain(group) && !is_proven) {
         APPEND(headline->state, "runs TWICE, on %s", names);
     } else if (member_equals(group, "serves", "yes")) {
         APPEND(headline->state, "runs on %s", get_string(group, "served_by"));
     } else {
-        bool is_proven = member_equals(group, "serves", "no");
-
         APPEND(headline->state, "%s DOWN", is_proven ? "is" : "may be");
         if (member_is_true(group, "partial")) {
             APPEND(headline->state, "in part");

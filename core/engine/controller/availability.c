@@ -64,17 +64,6 @@ static void notify_standby_stopped(struct controller *c)
     }
 }
 
-/* Returns true if a failover's guard is certain to become true while the service is down. */
-static bool is_failover_only_delayed(const struct group_rules *rules)
-{
-    for (int i = 0; i < rules->n_transitions; i++) {
-        if (rules->transition[i].from == FSM_STANDBY && rules->transition[i].only_waits) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Ends a text that is too long for a record after a whole word, with an ellipsis. */
 static void shorten_to_record(char *text)
 {
@@ -103,7 +92,7 @@ static void report_refusal(struct controller *c)
         snprintf(
             text, sizeof text,
             "the service is down; `baton failover %s` overrides the policy, which %s: %s", g->name,
-            is_failover_only_delayed(&g->rules) ? "still waits" : "allows no move", why);
+            group_is_failover_certain(g) ? "still waits" : "allows no move", why);
         shorten_to_record(text);
         send_event(c, GROUP_NOTICE_BLOCKED, g->owner, text);
     }

@@ -158,12 +158,28 @@ static void journal_start_record(struct controller *c, int64_t now_ms)
     }
 }
 
+/* Tells the group if this process was suspended, stopped or starved of CPU time. Whichever event
+ * comes first afterwards must not meet the knowledge from before. */
+static void report_stall(struct controller *c, int64_t now_ms)
+{
+    int64_t stalled_ms = schedule_measure_stall(c, now_ms);
+
+    if (stalled_ms >= CONTROLLER_STALL_MS) {
+        struct group_event event = controller_make_event(c, GROUP_EV_AWOKE);
+
+        event.now_ms = c->awoke_ms = now_ms;
+        event.u.awoke.stalled_ms = stalled_ms;
+        process_event(c, &event, NULL);
+    }
+}
+
 /* Passes an event to the group's state machine and executes the resulting actions. If the saved
  * start commands of the resources have changed, they are queued for the journal first, because
  * adopting a running service relies on them. */
 enum baton_err controller_dispatch(
     struct controller *c, const struct group_event *event, struct baton_error *error)
 {
+    report_stall(c, event->now_ms);
     journal_start_record(c, event->now_ms);
     return process_event(c, event, error);
 }

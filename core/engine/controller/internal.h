@@ -302,6 +302,8 @@ void schedule_status_check(struct controller *c, int node);
 void schedule_probes_now(struct controller *c, int node, uint32_t probes);
 /* Returns the `checks` of struct group_queue. */
 unsigned schedule_delayed_checks(const struct controller *c);
+/* Returns by how much the latest timer is overdue, of those that were set since the last stall. */
+int64_t schedule_measure_stall(const struct controller *c, int64_t now_ms);
 /* Returns the slot of a probe or of CONTROLLER_STATUS_CHECK. There must be slots. */
 const struct schedule_slot *schedule_get_slot(const struct controller *c, int node, int probe);
 /* Runs a probe now, and repeats it rapidly until it has passed once or failed `fall` times. */

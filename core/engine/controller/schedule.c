@@ -405,20 +405,19 @@ static void refresh_external_probe(struct schedule_slot *slot)
     }
 }
 
-/* Detects from a late timer that this process was suspended, stopped or starved of CPU time. Only
- * the first late timer reports the stall to the group. */
-static void detect_stall(struct schedule_slot *slot)
+int64_t schedule_measure_stall(const struct controller *c, int64_t now_ms)
 {
-    struct controller *c = slot->controller;
-    int64_t stalled_ms = world_now_ms(c->world) - slot->expected_ms;
+    int64_t stalled_ms = 0;
 
-    if (stalled_ms >= CONTROLLER_STALL_MS && slot->expected_ms >= c->awoke_ms) {
-        struct group_event event = controller_make_event(c, GROUP_EV_AWOKE);
+    for (int i = 0; i < c->n_slots; i++) {
+        const struct schedule_slot *slot = &c->slot[i];
+        bool is_pending = !is_external_probe(slot) && slot->expected_ms >= c->awoke_ms;
 
-        event.u.awoke.stalled_ms = stalled_ms;
-        c->awoke_ms = event.now_ms;
-        controller_handle_event(c, &event, NULL);
+        if (is_pending && now_ms - slot->expected_ms > stalled_ms) {
+            stalled_ms = now_ms - slot->expected_ms;
+        }
     }
+    return stalled_ms;
 }
 
 /* Returns true if a probe's rapid repeats can stop: its suspected outcome is confirmed or refuted,
@@ -444,7 +443,11 @@ static void on_probe_timer(void *arg, uint64_t request, const struct world_resul
         refresh_external_probe(slot);
         return;
     }
-    detect_stall(slot);
+    if (world_now_ms(slot->controller->world) - slot->expected_ms >= CONTROLLER_STALL_MS) {
+        struct group_event tick = controller_make_event(slot->controller, GROUP_EV_TICK);
+
+        controller_handle_event(slot->controller, &tick, NULL); /* It reports the stall. */
+    }
     if (slot->urgent != GROUP_UNKNOWN && can_stop_repeats(slot)) {
         slot->urgent = GROUP_UNKNOWN;
         schedule_next_run(slot);

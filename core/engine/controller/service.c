@@ -256,6 +256,13 @@ static bool is_unprobed(const struct group *g, const struct group_node *n)
     return false;
 }
 
+/* Returns true if the resource runs and has passed its probes, although Baton's start command has
+ * not returned. */
+static bool has_started(const struct group_resource *r)
+{
+    return r->condition.reported == CONDITION_ROW_STARTED && r->history.start_ms == 0;
+}
+
 static void assess_node(const struct controller *c, int node, struct controller_service *service)
 {
     const struct group *g = c->group;
@@ -281,8 +288,9 @@ static void assess_node(const struct controller *c, int node, struct controller_
     has_requirements = service->level == SERVICE_UP;
     for (int i = 0; i < group_count_judged(&g->rules); i++) {
         enum group_resource_state state = group_summarize_resource(g, node, i);
+        bool is_in_order = state == GROUP_RESOURCE_RUNNING || state == GROUP_RESOURCE_PENDING;
 
-        if (state != GROUP_RESOURCE_RUNNING && state != GROUP_RESOURCE_PENDING) {
+        if (!is_in_order && !has_started(&n->status.resource[i])) {
             explain_resource(c, i, service);
         }
     }

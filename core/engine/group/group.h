@@ -121,6 +121,9 @@ bool group_transition_applies(const struct group *group, int transition, int nod
  */
 bool group_is_move_allowed(const struct group *group, int node);
 
+/* Returns true if the guard of a failover is certain to become true while the service is down. */
+bool group_is_failover_certain(const struct group *group);
+
 /* Returns the decision row that applies now, or the row that began the running operation. */
 const struct decision_row *group_current_decision(const struct group *group);
 

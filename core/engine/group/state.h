@@ -118,7 +118,7 @@ struct group_contact {
     bool drops_pings;     /* the server has responded while pings were lost */
     int64_t answered_ms;  /* the last answer to any group */
     int64_t heard_ms;     /* the last sign of life: also a ping, or another node's word */
-    int64_t returned_ms;  /* the end of the owner's last silence */
+    int64_t returned_ms;  /* the end of the owner's last silence, or of a stall of batond */
     int64_t witnessed_ms; /* since when another node says that the service answers */
 };
 

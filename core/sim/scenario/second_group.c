@@ -3,6 +3,7 @@
  * one group fences is off for the other, and faults of machines, links and daemons affect both. An
  * unsafe start in the second group fails the first group's run. */
 #include "internal.h"
+#include "sim/world/ability.h"
 
 #include <stdio.h>
 
@@ -69,6 +70,14 @@ static enum baton_err start_second_group(struct run *run, int node, struct baton
     struct run_setup setup = run->setup;
     enum baton_err err;
 
+    for (int i = 0; i < run->sim->n_nodes; i++) { /* Only the power states are copied. */
+        if (run->sim->node[i].on && !ability_assess(run->sim, i).is_reachable) {
+            return baton_fail(
+                error, BATON_INVALID,
+                "the second group can't begin while %s is unreachable: name it before that fault",
+                run_node_name(run, i));
+        }
+    }
     setup.second = true;
     setup.second_node = node >= 0 ? node : 0;
     setup.seed++;

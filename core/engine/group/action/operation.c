@@ -210,12 +210,16 @@ static void handle_start_result(
 {
     const struct group_step_state *step = &g->operation.step;
     bool slow = outcome == GROUP_FAIL && step_has_timed_out(g);
-    bool runs =
-        g->node[step->node].status.resource[step->action].status.state == GROUP_RESOURCE_RUNNING;
-    bool works_anyway = slow && runs && serving_judge_health(g, step->node) == GROUP_YES;
+    const struct group_resource *r = &g->node[step->node].status.resource[step->action];
+    bool works = r->status.state == GROUP_RESOURCE_RUNNING &&
+                 serving_judge_health(g, step->node) == GROUP_YES;
 
     assert(step->node == g->operation.node);
-    if (outcome == GROUP_OK || works_anyway) {
+    if (outcome != GROUP_OK && works && r->status.outside) {
+        fail_operation(g, fx, why); /* An instance outside the unit has the port, and serves. */
+        return;
+    }
+    if (outcome == GROUP_OK || (slow && works)) {
         belief_set_resource_state(
             g, step->node, step->action, GROUP_RESOURCE_RUNNING, step->detail);
         return;
@@ -223,13 +227,14 @@ static void handle_start_result(
     if (slow && g->operation.start_ms == 0) {
         failures_count_timeout(g, step->node, step->action);
     }
+    if (outcome != GROUP_UNKNOWN) {
+        standing_suspect(g, step->node, why); /* It reads the state of the last report. */
+    }
     belief_set_resource_state(
         g, step->node, step->action,
         slow || outcome == GROUP_UNKNOWN ? GROUP_RESOURCE_STARTING : GROUP_RESOURCE_FAILED, why);
     if (outcome == GROUP_UNKNOWN) {
         belief_invalidate_status(g, step->node, step->detail);
-    } else {
-        standing_suspect(g, step->node, why);
     }
     failures_count_start(g, step->node);
     fail_operation(g, fx, why);

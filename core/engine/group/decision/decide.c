@@ -88,8 +88,11 @@ static bool is_fence_target_serving(struct review *r)
         r->g->intent.fences ? "the standby can't take over any more, so %s keeps the service"
                             : "%s answers again",
         r->n->name);
-    return is_fence(r) && serving_is_seen(r->g, r->op->node) &&
-           serving_runs_all(r->g, r->op->node) && !timeout_in_stop_backoff(r->g, r->op->node);
+
+    bool runs = serving_runs_all(r->g, r->op->node) || serving_is_presumed(r->g, r->op->node);
+
+    return is_fence(r) && serving_is_seen(r->g, r->op->node) && runs &&
+           !timeout_in_stop_backoff(r->g, r->op->node);
 }
 
 static bool is_held(struct review *r)

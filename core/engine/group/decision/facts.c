@@ -214,12 +214,20 @@ static int count_failures(const struct group *g, int node)
     return count == 0 && group_is_unrepaired(g, node) ? 1 : count;
 }
 
+/* A failed move returns to the node that has failed before only after all others were tried. */
+static bool is_return_premature(const struct group *g, int node)
+{
+    return standing_is_return(g, node) && group_awaits_cure(g, node) &&
+           standing_has_untried_target(g, node);
+}
+
 /* Describes whether the service may be started on a node. Needs `s->runs`. */
 static void gather_fitness(
     const struct group *g, const struct group_intent *intent, int node, struct situation_server *s)
 {
     bool is_target = intent->kind != GROUP_MOVE_NONE && intent->target == node;
-    bool is_allowed = group_is_move_allowed(g, node) && !standing_is_common(g, node);
+    bool is_allowed = group_is_move_allowed(g, node) && !standing_is_common(g, node) &&
+                      !is_return_premature(g, node);
     bool is_sent_elsewhere = intent->by_operator && intent->target != node;
     bool is_rescue = s->runs && node != g->owner;
 

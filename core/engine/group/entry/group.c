@@ -100,7 +100,7 @@ static void on_journal_written(struct group *g, struct group_effects *fx, int64_
     }
 }
 
-/* Probes all nodes again after this machine was suspended. */
+/* Checks all nodes again after this machine was suspended. Anything may have happened meanwhile. */
 static void handle_stall(struct group *g, struct group_effects *fx, int64_t stalled_ms)
 {
     char why[GROUP_TEXT_MAX];
@@ -111,7 +111,8 @@ static void handle_stall(struct group *g, struct group_effects *fx, int64_t stal
         "are probed again",
         (long long)((stalled_ms + 500) / 1000));
     for (int i = 0; i < g->n_nodes; i++) {
-        silence_restart_waits(g, i);
+        silence_handle_stall(g, i);
+        belief_invalidate_status(g, i, "no answer yet");
         node_reset_health(g, fx, i, why);
     }
     effects_add_notice(fx, GROUP_NOTICE_STALE, GROUP_NOBODY, "%s", why);

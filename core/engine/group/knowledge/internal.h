@@ -194,7 +194,9 @@ enum group_outcome silence_apply_probe(
     struct group *g, struct group_effects *fx, const struct group_event *ev);
 /* Discards what has failed while the owner gave no status. Call it before a status is applied. */
 void silence_handle_status(struct group *g, struct group_effects *fx, int node);
-void silence_restart_waits(struct group *g, int node);
+/* Begins the waits for an answer again after a stall of the controller, and discards the failures
+ * of requests from before it. */
+void silence_handle_stall(struct group *g, int node);
 void silence_update(struct group *g, struct group_effects *fx, int node);
 /* Notes the time while no server answers. Called before each event. */
 void silence_track_all(struct group *g);

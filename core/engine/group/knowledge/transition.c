@@ -43,6 +43,18 @@ bool group_is_move_allowed(const struct group *group, int node)
            transition_find(group, node) >= 0;
 }
 
+bool group_is_failover_certain(const struct group *group)
+{
+    for (int i = 0; i < group->rules.n_transitions; i++) {
+        const struct group_transition *transition = &group->rules.transition[i];
+
+        if (transition->from == FSM_STANDBY && transition->only_waits) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void transition_format_reason(
     const struct group *g, int transition, const char *why, char text[GROUP_TEXT_MAX])
 {

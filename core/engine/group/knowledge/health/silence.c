@@ -153,11 +153,17 @@ void silence_miss_status(struct group *g, int node, int64_t requested_ms)
     }
 }
 
-void silence_restart_waits(struct group *g, int node)
+static void restart_waits(struct group *g, int node)
 {
     struct group_contact *contact = &g->node[node].contact;
 
     contact->ping = contact->login = contact->status = (struct group_misses){0};
+}
+
+void silence_handle_stall(struct group *g, int node)
+{
+    restart_waits(g, node);
+    g->node[node].contact.returned_ms = g->now_ms;
 }
 
 /* Counts a result of the heartbeat or the login probe. A server that returns gets time to answer.
@@ -176,7 +182,7 @@ static void count_connection(
         *misses = (struct group_misses){0};
         record_sign_of_life(contact, g->now_ms);
         if (was_lost) {
-            silence_restart_waits(g, node);
+            restart_waits(g, node);
         }
     }
 }

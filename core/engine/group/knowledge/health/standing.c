@@ -1,6 +1,6 @@
 /* Keeps the failure of a node's service until the same check passes on that node. A check is a
- * probe, or the status of the resources. A stopped service can't be probed, so the failure outlasts
- * stops and moves.
+ * probe, the start of a resource, or the status of the resources. A stopped service can't be
+ * probed, so the failure outlasts stops and moves.
  *
  *   NONE → SUSPECTED → UNREPAIRED → NONE
  *
@@ -11,9 +11,30 @@
 
 #define ERROR_REPLY 400 /* a probe's value from here up is an error code that the service sent */
 
+/* Returns 0 for -1, which stands for the status. */
 static uint32_t hash_probe(const struct group *g, int probe)
 {
+    if (probe < 0) {
+        return 0;
+    }
     return (uint32_t)(text_hash(TEXT_HASH, g->rules.probe[probe].name) % UINT32_MAX) + 1;
+}
+
+/* The seed differs, because a probe may have the name of a resource. */
+static uint32_t hash_resource(const struct group *g, int resource)
+{
+    return (uint32_t)(text_hash(~TEXT_HASH, g->rules.resource[resource].name) % UINT32_MAX) + 1;
+}
+
+/* Returns the resource whose start is the node's failed check, or -1. */
+static int find_resource(const struct group *g, int node)
+{
+    for (int i = 0; i < g->rules.n_resources; i++) {
+        if (hash_resource(g, i) == g->node[node].standing.kept.check) {
+            return i;
+        }
+    }
+    return -1;
 }
 
 int standing_find_probe(const struct group *g, int node)
@@ -76,6 +97,19 @@ static bool is_result_outdated(const struct group *g, int node, int probe)
     return false;
 }
 
+/* Returns true if the probe only repeats what the status says: that its resource does not run. */
+static bool follows_from_status(const struct group *g, int node, int probe)
+{
+    const struct group_node *n = &g->node[node];
+
+    for (int i = 0; i < g->rules.n_resources && n->health.probe[probe].value < ERROR_REPLY; i++) {
+        if ((g->rules.resource[i].probes >> probe & 1) != 0 && !g->rules.resource[i].address) {
+            return n->status.resource[i].status.state != GROUP_RESOURCE_RUNNING;
+        }
+    }
+    return false;
+}
+
 /* Returns the failing probe that best explains the failure, or -1. Of equals it is the last to
  * fail, because the policy has put up with the others. */
 static int choose_probe(const struct group *g, int node)
@@ -87,7 +121,7 @@ static int choose_probe(const struct group *g, int node)
         int rank = rank_probe(&g->rules.probe[i]);
 
         if (rank == 0 || probe[i].resting || probe[i].last != GROUP_FAIL ||
-            is_result_outdated(g, node, i)) {
+            is_result_outdated(g, node, i) || follows_from_status(g, node, i)) {
             continue;
         }
         bool is_later = rank == best_rank && probe[i].passed_ms > probe[best].passed_ms;
@@ -127,8 +161,11 @@ bool standing_has_untried_target(const struct group *g, int except)
     for (int i = 0; i < g->n_nodes; i++) {
         bool is_fit = g->node[i].health.ok == GROUP_YES && !serving_lacks_requirement(g, i);
 
-        if (i != except && is_fit && is_untried(g, i) && group_is_move_allowed(g, i)) {
-            return true;
+        if (i != except && is_fit && is_untried(g, i)) {
+            /* The guards are false while a failover is starting the service on its target. */
+            if (group_is_move_allowed(g, i) || group_is_failover_certain(g)) {
+                return true;
+            }
         }
     }
     return false;
@@ -140,33 +177,42 @@ bool standing_is_return(const struct group *g, int node)
            group_awaits_cure(g, g->owner);
 }
 
-static void set_failure(struct group *g, int node, int probe, const char *why)
+static void set_failure(struct group *g, int node, uint32_t check, const char *why)
 {
     struct group_standing *s = &g->node[node].standing;
 
-    s->kept.check = probe >= 0 ? hash_probe(g, probe) : 0;
+    s->kept.check = check;
     s->kept.passed_epoch = 0;
     s->failed_ms = g->now_ms;
     SET_TEXT(s->kept.why, why);
 }
 
-static void suspect(struct group *g, int node, int probe, const char *why)
+static void suspect(struct group *g, int node, uint32_t check, const char *why)
 {
     if (node == g->owner && !g->shadow) {
-        set_failure(g, node, probe, why);
+        set_failure(g, node, check, why);
         g->node[node].standing.suspected = true;
     }
 }
 
 void standing_suspect(struct group *g, int node, const char *why)
 {
+    const struct group_step_state *step = &g->operation.step;
+    bool is_in_operation = progress_is_on_node(g, node);
+    bool has_start_failed = step->kind == GROUP_STEP_START && step->status == GROUP_STEP_FAILED;
+    uint32_t uncured = is_in_operation ? recheck_failed_probes(g) : 0;
     int probe = choose_probe(g, node);
-    uint32_t uncured = progress_is_on_node(g, node) ? recheck_failed_probes(g) : 0;
 
     if (probe < 0 && uncured != 0) {
         probe = __builtin_ctz(uncured);
     }
-    suspect(g, node, probe, why);
+    if (probe >= 0 || !is_in_operation || !has_start_failed) {
+        suspect(g, node, hash_probe(g, probe), why);
+    } else if (standing_find_probe(g, node) >= 0) {
+        suspect(g, node, g->node[node].standing.kept.check, why); /* It has not passed since. */
+    } else {
+        suspect(g, node, hash_resource(g, step->action), why);
+    }
 }
 
 void standing_begin_attempt(struct group *g, int node)
@@ -182,7 +228,7 @@ void standing_restore(struct group *g, const struct group_memory *memory, int no
 
 void standing_assume(struct group *g, int node)
 {
-    set_failure(g, node, -1, "its last start or repair has failed");
+    set_failure(g, node, 0, "its last start or repair has failed");
     g->node[node].standing.kept.unrepaired = true;
 }
 
@@ -255,9 +301,9 @@ void standing_begin_move(struct group *g, struct group_effects *fx)
 
     if (probe >= 0) {
         /* A node that is left without a repair keeps its failed probe, but is not unrepaired. */
-        set_failure(g, g->owner, probe, g->node[g->owner].health.why);
+        set_failure(g, g->owner, hash_probe(g, probe), g->node[g->owner].health.why);
     } else if (has_verdict_outlasted_repair(g)) {
-        suspect(g, g->owner, -1, g->node[g->owner].health.why);
+        suspect(g, g->owner, 0, g->node[g->owner].health.why);
     }
 }
 
@@ -322,13 +368,32 @@ static bool is_cured(const struct group *g, int node)
     return is_probe ? is_probe_cured(g, node) : have_probes_passed(g, node);
 }
 
+/* Returns true if the owner has started the resource, and it works. A probe of the policy may test
+ * any resource but an address. */
+static bool works_on_owner(const struct group *g, int resource)
+{
+    const struct group_node *n = &g->node[g->owner];
+
+    for (int i = 0; i < g->rules.n_probes && !g->rules.resource[resource].address; i++) {
+        if (rank_probe(&g->rules.probe[i]) == 1 && n->health.probe[i].last == GROUP_FAIL &&
+            !standing_is_tolerated(g, g->owner, i)) {
+            return false;
+        }
+    }
+    return !progress_is_on_node(g, g->owner) &&
+           n->status.resource[resource].condition.value == CONDITION_WORKING;
+}
+
 /* Returns true if the check that has failed on `node` passes on the owner. */
 static bool passes_on_owner(const struct group *g, int node)
 {
-    int probe = standing_find_probe(g, node);
+    int probe = standing_find_probe(g, node), resource = find_resource(g, node);
 
+    if (resource >= 0) {
+        return works_on_owner(g, resource);
+    }
     if (probe < 0) { /* A resource in a crash loop runs for moments. */
-        return g->node[g->owner].failures.proven && serving_works(g, g->owner);
+        return g->node[g->owner].failures.proven && standing_is_working(g, g->owner);
     }
     return g->node[g->owner].health.probe[probe].last == GROUP_OK;
 }
@@ -352,7 +417,7 @@ static void review_attempt(struct group *g)
                             n->health.probe[probe].since_ms >= n->health.since_ms;
 
     if (has_relapsed || has_never_passed) {
-        suspect(g, g->owner, probe, n->health.why);
+        suspect(g, g->owner, hash_probe(g, probe), n->health.why);
     }
 }
 
