@@ -23,12 +23,15 @@ static json_t *describe_failback(const json_t *report)
 
     json_array_foreach(json_object_get(report, "story"), i, line)
     {
-        int minutes = (int)((json_int_at(line, "at_ms") / 1000 - MOVE_S + 30) / 60);
+        int seconds = (int)(json_int_at(line, "at_ms") / 1000 - MOVE_S);
         bool is_move = strncmp(json_text_at(line, "to"), "Failing", strlen("Failing")) == 0;
 
         if (is_move && has_left) {
+            bool is_brief = seconds < 120;
+
             return json_sprintf(
-                "back to %s, %d min after a move", json_text_at(line, "node"), minutes);
+                "back to %s, %d %s after a move", json_text_at(line, "node"),
+                is_brief ? seconds : (seconds + 30) / 60, is_brief ? "s" : "min");
         }
         has_left = has_left || is_move;
     }
@@ -91,7 +94,7 @@ void comparison_add_rows(
 
     json_array_append_new(
         rows, json_pack(
-                  "{s:s,s:s}", "failure", "batond starts", "script",
+                  "{s:s,s:s}", "failure", COMPARISON_START, "script",
                   "return scenario \"start\" { ends(60) }\n"));
     if (site->n_nodes > 1) {
         json_t *script = json_sprintf(

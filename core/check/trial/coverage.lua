@@ -4,6 +4,7 @@
 
 local own, has_config, get_upvalue, get_metatable = ... -- see own_parts.lua and own_parts.c
 
+local guard_syntax   = require "guard_syntax"
 local guard_text     = require "guard_text"
 local setting_values = require "setting_values"
 local tables         = require "tables"
@@ -194,12 +195,18 @@ end
 _G.now = wall
 guard_text.wall_by_minute = wall
 
--- Words that no fact ever equals -----------------------------------------------------------------------------------
+-- Likely mistakes in the text --------------------------------------------------------------------------------------
 
 local function add_finding(line, text, is_mistake)
     table.insert(own.findings, { line = line, text = text, is_mistake = is_mistake })
 end
 
+local function add_mistake(at, text, ...)
+    local _, breaks = own.text:sub(1, at):gsub("\n", "")
+    add_finding(breaks + 1, text:format(...), true)
+end
+
+-- Finds words that no fact ever equals.
 local function check_comparisons()
     local words = { ["node%.state"] = STATES, ["weekday"] = WEEKDAYS,
         ["node%.[%w_]+%.status"] = { "resting", table.unpack(OUTCOMES) }, ["node%.[%w_]+%.last"] = OUTCOMES }
@@ -209,10 +216,48 @@ local function check_comparisons()
     for pattern, known in pairs(words) do
         for at, fact, word in own.text:gmatch("()(" .. pattern .. ")%s*[=~]=%s*[\"']([^\"']*)") do
             if not tables.contains(known, word) then
-                local _, breaks = own.text:sub(1, at):gsub("\n", "")
-                add_finding(breaks + 1, ("%s is never %q; it is one of: %s")
-                    :format(fact, word, table.concat(known, ", ")), true)
+                add_mistake(at, "%s is never %q; it is one of: %s", fact, word, table.concat(known, ", "))
             end
+        end
+    end
+end
+
+-- The following mistakes show only with the real output of a command, which the check does not have.
+
+local function check_output(code)
+    local runs_only_commands = code:find "%f[%w_]exec%f[^%w_]" and not code:find "%f[%w_]http%f[^%w_]"
+    for at, word in own.text:gmatch "()%.out%s*[=~]=%s*[\"']([^\"'\\]+)[\"']" do
+        if runs_only_commands then
+            add_mistake(at, 'the output of a command ends with a newline, so it is never %q: write out:match "^%s"',
+                word, word)
+        end
+    end
+end
+
+local function check_values(code)
+    for name in code:gmatch "local +([%w_]+) *= *tonumber" do
+        for at in own.text:gmatch("()return [^,\n]+, *" .. name .. "%s+end%f[^%w_]") do
+            if code:find "%.value%f[^%w_]" then
+                add_mistake(at, "%s is returned as the detail, not as the value: return OK, DETAIL, %s", name, name)
+            end
+        end
+    end
+end
+
+local function check_commands()
+    for at, body in own.text:gmatch "()function[%w_ ]*%(node%)(.-)%f[%w_]end%f[^%w_]" do
+        if body:find "%f[%w_.:]exec *[{(]" and not body:find "%f[%w_]node%f[^%w_]" and not body:find "%f[%w_]if " then
+            add_mistake(at, "this function ignores `node`, and `exec` runs on the controller: for the node, write "
+                .. "node:exec; otherwise remove the parameter")
+        end
+    end
+end
+
+local function check_settings(code)
+    for name in code:gmatch "%f[%w_.]set%.([%w_]+)" do
+        if setting_values.rules[name] == nil and not code:find "local +set%f[^%w_]" then
+            add_mistake(own.text:find("set." .. name, 1, true), "there is no setting %s: check its spelling, or add it "
+                .. "to settings.declare", name)
         end
     end
 end
@@ -220,7 +265,12 @@ end
 -- Trials -----------------------------------------------------------------------------------------------------------
 
 local function prepare()
+    local code = guard_syntax.strip_quoted(own.text)
     check_comparisons()
+    check_output(code)
+    check_values(code)
+    check_commands()
+    check_settings(code)
     for literal in own.text:gmatch "%f[%w_]%d+%.?%d*" do
         table.insert(numbers, tonumber(literal))
         table.insert(numbers, tonumber(literal) + 1)

@@ -17,6 +17,7 @@ json_t *own_parts_inspect(const struct simulation *simulation);
 struct simulation own_parts_omit(const struct simulation *simulation, const int *part);
 
 /* comparison.c. `own` is the result of own_parts_inspect, or NULL. */
+#define COMPARISON_START "batond starts" /* the row without a fault */
 
 /* Appends the start of batond, the failback and the failures of own probes to trial->failures. */
 void comparison_add_rows(

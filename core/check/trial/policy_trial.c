@@ -96,6 +96,35 @@ static void note_restriction(struct policy_trial *out)
         json_sprintf("%s Baton only restarts the service in place, and raises an alarm", why));
 }
 
+/* Notes the two usual ways to put a condition in the wrong place. */
+static void note_guard_scope(struct policy_trial *out)
+{
+    const struct policy_table *table = policy_definition(out->policy);
+    bool is_restricted = true, has_open_resort = false, has_window = false;
+
+    for (int i = 0; i < table->rules.n_transitions; i++) {
+        const struct group_transition *rules = &table->rules.transition[i];
+
+        if (rules->from == FSM_STANDBY && rules->on == FSM_PROMOTE) {
+            is_restricted &= !rules->only_waits;
+            has_window |= strstr(table->transition[i].condition, "within_hours") != NULL;
+        } else if (rules->on == FSM_PROMOTE) {
+            has_open_resort |= rules->only_waits;
+        }
+    }
+    if (is_restricted && has_open_resort) {
+        add_note(
+            out, policy_definition_line(out->policy),
+            json_string("the condition of the failover does not bind last_resort and failback; to "
+                        "keep the service off a node, put it in the policy's own only_if"));
+    } else if (is_restricted && has_window) {
+        add_note(
+            out, policy_definition_line(out->policy),
+            json_string("at some times of day, even a dead server is not failed over; a window for "
+                        "the failback alone belongs in transitions.failback"));
+    }
+}
+
 /* Returns true if a line of this kind has `part` in its member `key`. */
 static bool is_in_story(const json_t *story, const char *kind, const char *key, const char *part)
 {
@@ -187,6 +216,26 @@ static void warn_blind_health(const struct policy_trial_setup *setup, struct pol
     }
 }
 
+static void warn_needless_repair(const struct policy_trial_setup *setup, struct policy_trial *out)
+{
+    const json_t *row;
+    size_t i;
+
+    json_array_foreach(out->failures, i, row)
+    {
+        const json_t *cause = json_object_get(row, "cause");
+
+        if (strcmp(json_text_at(row, "failure"), COMPARISON_START) == 0 &&
+            strcmp(json_text_at(cause, "key"), "remediation") == 0) {
+            setup->found(
+                setup->arg, policy_file(out->policy), (int)json_int_at(cause, "line"),
+                "this repair runs although nothing has failed: `when` must be true for a fault, as "
+                "node.PROBE.failed is");
+            out->warnings++;
+        }
+    }
+}
+
 static bool is_shipped(const struct simulation *simulation)
 {
     char *folder = config_shipped_path("policies");
@@ -208,6 +257,7 @@ static bool play_failures(
 
     report_guards(setup, own, out);
     note_restriction(out);
+    note_guard_scope(out);
     out->failures = dry_run_failures(setup->simulation, story, error);
     if (out->failures != NULL) {
         warn_unwell(setup, out);
@@ -217,6 +267,7 @@ static bool play_failures(
     if (out->is_compared) {
         comparison_add_base(setup->simulation, own, out->failures);
         warn_blind_health(setup, out);
+        warn_needless_repair(setup, out);
         note_unused(own, story, out);
     }
     json_decref(story);

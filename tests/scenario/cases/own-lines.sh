@@ -44,6 +44,26 @@ has 'batond starts.*\n +FAILED .*active_node is nil'
 passes 'return policy { transitions = false }'
 has 'leaves the service down where the base policy does not'
 passes 'return policy { only_if = negate(within_hours { from = "08:00", to = "18:00" }) }'
+has 'at some times of day'
+
+# ---- Mistakes that would show only with the output of a real command ----
+
+fails 'local function count(node)
+    local result = node:exec { command = "count" }
+    local n = tonumber(result.out)
+    if not n then return result.out == "none" end
+    if n > set.limt then return false end
+    return true, n
+end
+return policy { probes = { count = probe.custom { run = count, warn_only = true } },
+    remediation = { clean = { when = function(node) return node.count.ok and node.count.value < 9 end,
+        run = function(node) return exec { command = "clean" } end } } }'
+has ':4: warning: .*ends with a newline' && has ':5: warning: there is no setting limt'
+has ':6: warning: n is returned as the detail' && has ':10: warning: .*`exec` runs on the controller'
+has ':9: warning: this repair runs although nothing has failed' && has 'count on all nodes every'
+
+passes 'return policy { transitions = { failover = { only_if = function(node) return node.clock.ok end } } }'
+has 'does not bind last_resort'
 
 # ---- Comments and strings ----
 

@@ -67,6 +67,10 @@ static json_t *action_to_json(const struct group_action_rules *action)
 
 static json_t *policy_to_json(const struct policy *policy)
 {
+    static const char *const places[] = {
+        [GROUP_ON_ALL] = "all nodes",
+        [GROUP_ON_OWNER] = "the active node",
+        [GROUP_ON_OTHERS] = "the standbys"};
     const struct policy_table *table = policy_definition(policy);
     json_t *object = json_pack("{s:b,s:s}", "ok", 1, "file", policy_file(policy));
     json_t *array = json_array();
@@ -78,8 +82,8 @@ static json_t *policy_to_json(const struct policy *policy)
         json_array_append_new(
             array,
             json_pack(
-                "{s:s,s:I,s:I,s:i,s:i}", "name", probe->name, "every_ms",
-                (json_int_t)table->probe[i].every_ms, "timeout_ms",
+                "{s:s,s:s,s:I,s:I,s:i,s:i}", "name", probe->name, "on", places[probe->on],
+                "every_ms", (json_int_t)table->probe[i].every_ms, "timeout_ms",
                 (json_int_t)table->probe[i].timeout_ms, "rise", probe->rise, "fall", probe->fall));
     }
     json_object_set_new(object, "probes", array);
@@ -153,10 +157,10 @@ static void print_policy_summary(const json_t *object, const char *how)
     json_array_foreach(json_object_get(object, "probes"), i, item)
     {
         printf(
-            "    %s every %s, timeout %s; fails after %lld in a row, ok after %lld\n",
-            json_text_at(item, "name"), json_duration_text(item, "every_ms").text,
-            json_duration_text(item, "timeout_ms").text, (long long)json_int_at(item, "fall"),
-            (long long)json_int_at(item, "rise"));
+            "    %s on %s every %s, timeout %s; fails after %lld in a row, ok after %lld\n",
+            json_text_at(item, "name"), json_text_at(item, "on"),
+            json_duration_text(item, "every_ms").text, json_duration_text(item, "timeout_ms").text,
+            (long long)json_int_at(item, "fall"), (long long)json_int_at(item, "rise"));
     }
     if (json_array_size(json_object_get(object, "transitions")) > 0) {
         printf("  transitions\n");
