@@ -149,14 +149,16 @@ local function mark_added(list, node, report)
         if is_new then
             track_new(list, node, i, report[i])
         end
-        if state ~= "stopped" and state ~= "unknown" then
+        local is_present = state ~= "stopped" and state ~= "unknown"
+        if is_present then
             added[i] = nil
         end
+        local is_rescued = is_present and record:is_dispensable(i) -- A rescue starts the new resources too.
         local has_failed = is_new and record:get_new_failure(i)
         if state == "running" and not has_failed then
             serves = serves or r.exclusive
             report[i].added = report[i].awaits_move
-        elseif is_new or (state == "stopped" and added[i]) then
+        elseif is_new or is_rescued or (state == "stopped" and added[i]) then
             table.insert(missing, i)
         else
             has_gap = true
