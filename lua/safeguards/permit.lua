@@ -204,7 +204,7 @@ local function install(list, node, change, stamp, timeout)
     end
 end
 
--- Missing files are installed at once. Files that may only be out of date are installed when no server is busy.
+-- The active node gets missing files at once. Any other installation waits for the starts and stops of other groups.
 local function is_install_due(list, node, report, periodic)
     local was_reloaded = periodic and report.reloaded
     local is_outdated = not files[node].is_current or was_reloaded
@@ -212,7 +212,8 @@ local function is_install_due(list, node, report, periodic)
     if not needs_install or now() < files[node].install_at then
         return false
     end
-    return report.incomplete or not list.host.has_busy_server()
+    local is_urgent = report.incomplete and node.owns_group
+    return is_urgent or not list.host.has_busy_server()
 end
 
 --- Installs what the node lacks, and brings its permit in line with its role. Logs a failure. Waits.

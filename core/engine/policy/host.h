@@ -96,6 +96,7 @@ enum host_account {
 
 struct host_limits {
     size_t memory, memory_max;
+    size_t collected;           /* `memory` after the last full collection at rest */
     size_t held[HOST_ACCOUNTS]; /* bytes that each account has allocated, and that are not freed */
     int account;                /* the account of the running function */
     size_t churn;               /* bytes allocated in this call into Lua, freed ones included */
@@ -364,6 +365,8 @@ static inline struct policy *host_get_policy(lua_State *L)
 void *limits_alloc(void *policy, void *block, size_t old_size, size_t new_size);
 /* Installs the instruction count hook on `L`; new threads inherit it. Call again after loading. */
 void limits_install_hook(lua_State *L);
+/* Frees all garbage if no task runs, and the memory has grown. Not while Lua code runs. */
+void limits_collect_garbage(struct policy *policy);
 /* Restores the full instruction budget for a new call into Lua. */
 void limits_reset_budget(struct policy *policy);
 /* Raises the budget of this call, so that it suffices to parse an answer of `len` bytes. */

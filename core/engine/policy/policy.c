@@ -7,7 +7,7 @@
 #include <string.h>
 
 /* The growth of a policy's memory that starts a collection of new objects, and a full one. */
-#define GC_MINOR_PERCENT 5
+#define GC_MINOR_PERCENT 2
 #define GC_MAJOR_PERCENT 20
 
 /* ---- Site, time and log primitives ------------------------------------------------------- */

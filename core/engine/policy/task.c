@@ -288,6 +288,7 @@ static void finish_task(struct policy_task *root)
     text_replace_controls(text, "\n"); /* the text may contain output from a server */
     result.detail = text;
     task_free(root);
+    limits_collect_garbage(policy);
     done(arg, &result);
     memory_free((void *)result.more);
 }

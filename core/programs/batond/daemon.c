@@ -9,6 +9,7 @@
 #include "programs/batond/internal.h"
 
 #include <libgen.h>
+#include <malloc.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -123,6 +124,7 @@ static void on_uptime_timer(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     save_uptime(arg);
+    malloc_trim(0); /* By itself, glibc returns only the end of the heap to the system. */
 }
 
 static enum baton_err add_events(struct daemon *daemon, struct baton_error *error)

@@ -12,6 +12,8 @@
 /* When a leak has used up the policy's memory, each function may still hold this fraction of it. */
 #define RESERVE_DIVISOR 16
 
+#define GROWTH_DIVISOR  25 /* growth by this fraction causes a full collection at rest */
+
 /* Lua counts the comparison of two strings of a megabyte as one instruction, so an endless loop of
  * them would hold the daemon for minutes. A watchdog ends a call that needs this much CPU time for
  * each instruction of its budget, which is a hundred times the usual. */
@@ -233,6 +235,19 @@ void limits_install_hook(lua_State *L)
         limits->step = 1; /* hook every instruction, to find the source lines of new tables */
     }
     lua_sethook(L, on_count_hook, LUA_MASKCOUNT, limits->step);
+}
+
+/* A script that is sent to a node outlives the minor collections, and an idle group allocates too
+ * little for a major one. */
+void limits_collect_garbage(struct policy *policy)
+{
+    struct host_limits *limits = &policy->limits;
+    bool is_at_rest = policy->n_tasks == 0 && policy->running == NULL;
+
+    if (is_at_rest && limits->memory > limits->collected + limits->collected / GROWTH_DIVISOR) {
+        lua_gc(policy->L, LUA_GCCOLLECT);
+        limits->collected = limits->memory;
+    }
 }
 
 void limits_reset_budget(struct policy *policy)
