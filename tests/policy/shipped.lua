@@ -16,6 +16,7 @@ local function load_policy(file, options)
     local spec, list = host.load("policies/" .. file)
     local record = { old = {}, recovery_ends = {}, inherited = {}, new = {} }
     function record:set_recovery_end(name, ends) self.recovery_ends[name] = ends end
+    function record.is_dispensable() return false end
     list.get_start_record, list.has_ever_passed = function() return record end, function() return true end
     -- In place of the engine: every resource runs, and only its probes judge it.
     function list.host.get_report() return "running" end

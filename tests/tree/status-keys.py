@@ -27,7 +27,7 @@ VARIABLES = {
 # Keys and values of other documents that the code composes from variables, so that no call shows them.
 COMPOSED = {
     "core/api/notify/risk.c": {"silent", "unfit"},
-    "core/check/trial/policy_trial.c": {"is_mistake", "key=health"},  # written by own_parts.lua and coverage.lua
+    "core/check/trial/policy_trial.c": {"is_mistake", "key=health", "key=remediation"},  # written in Lua
     "tools/baton/cli/client.c": {"code=unreachable"},
     "tools/baton/install/new_existing.c": {"device"},
     "tools/baton/operate/move.c": {"step", "event=move", "event=step"},
