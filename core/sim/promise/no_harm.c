@@ -85,7 +85,8 @@ static enum promise_price find_price(const struct promise *p, const struct promi
     bool has_not_answered =
         step->kind == GROUP_STEP_FENCE && has_occurred(n->frozen, p->sim->now_ms - ANSWER_MS);
 
-    if (has_not_answered || has_occurred(n->faulty, decided_ms - STALE_MS)) {
+    if (has_not_answered || has_occurred(n->faulty, decided_ms - STALE_MS) ||
+        has_occurred(n->overdue, decided_ms - FIRST_STATUS_MS)) {
         return PROMISE_ENDED_FAULT;
     }
     if (has_occurred(n->hidden, decided_ms - STALE_MS) && !has_witness(p, step->node)) {
@@ -109,7 +110,7 @@ static void check_reason(struct promise *p, const struct promise_step *step)
     const struct promise_node *n = &p->node[step->node];
     const char *verb = step->kind == GROUP_STEP_FENCE ? "fences" : "stops the service on";
     bool shows_work = n->worked_on.holds && has_lasted(p, n->reachable, STALE_MS);
-    bool serves = p->served.holds || (shows_work && !has_lasted(p, n->worked_on, p->start_ms / 2));
+    bool serves = p->served.holds || (shows_work && !n->overdue.holds);
     bool is_ordered_away = (p->status.maintenance >> step->node & 1) != 0;
     bool is_ours = step->node == p->status.owner || (n->is_rescued && !is_ordered_away);
 
