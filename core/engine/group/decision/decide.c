@@ -110,6 +110,12 @@ static bool is_shutting_down(struct review *r)
     return r->n->status.shutting_down && is_pointless;
 }
 
+static bool is_in_maintenance(struct review *r)
+{
+    FORMAT_TEXT(r->why, "the maintenance of %s has begun", r->n->name);
+    return r->starts && r->op->node != r->g->owner && r->n->maintenance.why[0] != '\0';
+}
+
 static bool runs_during_sync(struct review *r)
 {
     return r->op->step.kind == GROUP_STEP_SYNC && r->n->status.running == GROUP_YES;
@@ -246,6 +252,7 @@ static const struct {
     { is_fence_target_serving, abort_fence,         NULL },
     { is_fence,                operation_interrupt, "the fence is no longer needed, or no other node could serve" },
     { is_held,                 operation_abort,     NULL },
+    { is_in_maintenance,       operation_abort,     NULL },
     { is_shutting_down,        operation_interrupt, "the node is shutting down, and has stopped everything" },
     { runs_during_sync,        operation_interrupt, "a resource has started again while the shared storage was being flushed" },
     { has_conflict,            operation_interrupt, NULL },
