@@ -27,13 +27,19 @@ static struct duration format_seconds(int64_t ms)
 
 static struct duration format_outage(const json_t *incident)
 {
+    struct duration outage;
+
     if (json_is_null(json_object_get(incident, "outage_ms"))) {
         return (struct duration){"unknown"};
     }
     if (json_int_at(incident, "outage_ms") == 0) {
         return (struct duration){"none"};
     }
-    return format_seconds(json_int_at(incident, "outage_ms"));
+    snprintf(
+        outage.text, sizeof outage.text, "%s%s",
+        json_is_true(json_object_get(incident, "outage_at_least")) ? "at least " : "",
+        format_seconds(json_int_at(incident, "outage_ms")).text);
+    return outage;
 }
 
 static bool is_open(const json_t *incident)

@@ -10,6 +10,7 @@
 #include <sys/param.h>
 
 #define RELAPSE_MS  3000 /* a failure so soon after the last one continues that incident */
+#define UNSEEN_MS   5000 /* a shorter time without a report is within the detection time */
 #define ACTIONS_MAX 240  /* bytes; after these, only the newest action is kept */
 #define OMISSION    "; …"
 
@@ -202,9 +203,17 @@ static void begin_outage(struct replay *r, const struct span *span)
     r->is_down = true;
 }
 
+/* Returns true if an outage borders on a time in which no controller saw the service. */
+static bool is_outage_cut_short(const struct span *last, const struct span *next)
+{
+    return next->began_ms - last->ended_ms > UNSEEN_MS &&
+           (last->state == SPAN_DOWN || next->state == SPAN_DOWN);
+}
+
 void replay_add_span(struct replay *r, const struct span *span)
 {
     int64_t counted_ms = r->span.ended_ms; /* spans overlap after the clock was set back */
+    bool is_cut_short = has_spans(r) && is_outage_cut_short(&r->span, span);
 
     r->now_ms = span->noticed_ms;
     if (r->interrupted_ms != 0 && span->began_ms > counted_ms &&
@@ -221,6 +230,9 @@ void replay_add_span(struct replay *r, const struct span *span)
         begin_outage(r, &r->span);
     } else if (span->state != SPAN_UNKNOWN) {
         r->is_down = false;
+    }
+    if (is_cut_short) {
+        json_object_set_new(r->service, "outage_at_least", json_true());
     }
     end_removed_nodes(r, r->risks, span->nodes);
     end_removed_nodes(r, r->maintenances, span->nodes);

@@ -55,7 +55,7 @@ static void add_span(enum span_state state, int64_t began, int64_t ended)
         &(struct span){"mail", state, began * 1000, ended * 1000, began * 1000, "", ",a,b,"});
 }
 
-/* Expects exactly one incident, as "KIND BEGAN-ENDED OUTAGE ACTION". */
+/* Expects exactly one incident, as "KIND BEGAN-ENDED OUTAGE ACTION". "+" means "at least". */
 static void expect_incident(const char *wanted)
 {
     const json_t *incident = json_array_get(incidents, 0);
@@ -63,10 +63,12 @@ static void expect_incident(const char *wanted)
 
     ck_assert_uint_eq(json_array_size(incidents), 1);
     snprintf(
-        text, sizeof text, "%s %d-%d %d %s", json_text_at(incident, "kind"),
+        text, sizeof text, "%s %d-%d %d%s %s", json_text_at(incident, "kind"),
         (int)json_int_at(incident, "began_ms") / 1000,
         (int)json_int_at(incident, "ended_ms") / 1000,
-        (int)json_int_at(incident, "outage_ms") / 1000, json_text_at(incident, "action"));
+        (int)json_int_at(incident, "outage_ms") / 1000,
+        json_is_true(json_object_get(incident, "outage_at_least")) ? "+" : "",
+        json_text_at(incident, "action"));
     ck_assert_str_eq(text, wanted);
 }
 
@@ -129,8 +131,16 @@ TEST(time_without_a_controller_is_unknown_even_in_an_outage)
     add_span(SPAN_DOWN, 10, 20);
     add_span(SPAN_DOWN, 500, 505);
     add_span(SPAN_UP, 505, 506);
-    expect_incident("failure 10-505 15 ");
+    expect_incident("failure 10-505 15+ ");
     expect_times(availability, 1, 15);
+}
+
+TEST(an_outage_that_a_returning_controller_finds_may_be_older)
+{
+    add_span(SPAN_UP, 10, 20);
+    add_span(SPAN_DOWN, 500, 505);
+    add_span(SPAN_UP, 505, 506);
+    expect_incident("failure 500-505 5+ ");
 }
 
 TEST(a_move_that_loses_its_controller_has_an_unknown_outage)
