@@ -3,6 +3,7 @@
 #include "api/command.h"
 #include "api/datetime.h"
 #include "api/http/api.h"
+#include "api/pool/roster.h"
 #include "base/text.h"
 
 #include <stdio.h>
@@ -36,6 +37,17 @@ static void send_unchanged(
     }
 }
 
+static bool is_etcd_full(const struct control *control)
+{
+    return control->setup.roster != NULL && control->setup.roster->is_etcd_full;
+}
+
+static bool moves_service(const struct group *group, enum group_command what, int node)
+{
+    return what == GROUP_CMD_FAILOVER || what == GROUP_CMD_FAILBACK || what == GROUP_CMD_DRILL ||
+           what == GROUP_CMD_FENCE_DRILL || (what == GROUP_CMD_MAINTENANCE && node == group->owner);
+}
+
 /* Submits a command to the group and returns its controller. If the command is refused, changes
  * nothing or is a dry run, handles the response and returns NULL. */
 static struct controller *submit_command(
@@ -65,6 +77,11 @@ static struct controller *submit_command(
 
         control_dry_run_command(client, controller, &event);
         return NULL;
+    } else if (is_etcd_full(client->control) && moves_service(group, what, node)) {
+        err = baton_fail(
+            &error, BATON_REFUSED,
+            "etcd is full, so the service could be stopped but not started again; see \"When etcd "
+            "fills up\" in baton-pool(7)");
     } else if (what == GROUP_CMD_MAINTENANCE) {
         err = controller_start_maintenance(
             controller, node, command->until_ms, by, command->reason, &error);

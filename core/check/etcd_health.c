@@ -104,6 +104,15 @@ static void check_endpoints(
     }
 }
 
+static const char *describe_reserve(int n_down, int n_members)
+{
+    if (2 * n_down >= n_members) {
+        return ": etcd has lost its majority, and nothing is repaired or moved";
+    }
+    return 2 * (n_down + 1) >= n_members ? ": if another one fails, nothing is repaired or moved"
+                                         : "";
+}
+
 /* Checks that etcd keeps its majority if any one node dies, and that no member is down. */
 static void check_quorum(
     const struct etcd_report *report, const struct placement *placement,
@@ -133,11 +142,9 @@ static void check_quorum(
             store.n_members);
         SET_TEXT(result->advice, "run three etcd members on three machines; see baton-pool(7)");
     } else if (down != NULL) {
-        bool is_last_reserve = 2 * (n_down + 1) >= report->n_members;
-
         SET_TEXT(
             result->detail, "the etcd member %s does not answer%s", down->name,
-            is_last_reserve ? ": if another one fails, nothing is repaired or moved" : "");
+            describe_reserve(n_down, report->n_members));
         SET_TEXT(result->advice, "start etcd at %s, or repair the network to it", down->url[0]);
     } else if (report->n_members > 0) {
         result->outcome = GROUP_OK;

@@ -529,6 +529,9 @@ json_t *control_json_status(const struct controller *controller, struct world *w
         set_string(object, "stopped_why", group->wanted_why);
     }
     set_member(object, "blocked", blocked_to_json(&moment, group));
+    if (group->fence_fails > 0) {
+        set_string(object, "fence_error", group->fence_error);
+    }
     set_member(object, "moves", failovers_to_json(&moment, group));
     set_member(object, "alerts", control_alerts_to_json(group));
     for (i = 0; i < group->n_nodes; i++) {

@@ -108,6 +108,9 @@ static void describe_unconfirmed_stop(
     } else {
         APPEND(problem->cause, "%s does not answer.", name);
     }
+    if (get_string(group, "fence_error")[0] != '\0') {
+        APPEND(problem->cause, "No fence has worked (%s).", get_string(group, "fence_error"));
+    }
     if (!member_equals(group, "serves", "yes")) {
         problem_describe_standbys(group, problem);
     }

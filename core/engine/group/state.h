@@ -411,11 +411,12 @@ struct group {
     enum group_blocked blocked;
     char blocked_why[GROUP_TEXT_MAX];
     int64_t blocked_since_ms;
-    int blocked_node;       /* UNCONFIRMED: the node that may still run. ASK: the proposed target */
-    int64_t recovery_ms;    /* no stop before this time, after a prerequisite failed on all nodes */
-    int64_t all_silent_ms;  /* when no server has answered for the last time; 0: never */
-    int fence_fails;        /* number of consecutive failed fence operations */
-    int64_t fence_ms;       /* earliest time of the next fence attempt */
+    int blocked_node;      /* UNCONFIRMED: the node that may still run. ASK: the proposed target */
+    int64_t recovery_ms;   /* no stop before this time, after a prerequisite failed on all nodes */
+    int64_t all_silent_ms; /* when no server has answered for the last time; 0: never */
+    char fence_error[GROUP_TEXT_MAX]; /* why the last failed fence operation has failed */
+    int fence_fails;                  /* number of consecutive failed fence operations */
+    int64_t fence_ms;                 /* earliest time of the next fence attempt */
     int forced;             /* unhealthy node that an operator forced a move to, or GROUP_NOBODY */
     uint32_t forced_failed; /* bit set of the probes that had failed before the forced move */
     uint32_t forced_unprobed;  /* bit set of the forced node's probes without a result yet */

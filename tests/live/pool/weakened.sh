@@ -41,6 +41,7 @@ on server03 "curl -fsS --cacert /etc/etcd/ca.pem --cert /etc/etcd/node.pem --key
     -d '{\"action\":\"ACTIVATE\",\"alarm\":\"NOSPACE\",\"memberID\":\"1\"}' https://$(lab_address server03):2379/v3/maintenance/alarm"
 check "a full etcd is critical" wait_for 40 prints 'CRITICAL.*etcd is full' check
 check "... and needs action" wait_for 60 has_mail 'ACTION NEEDED: etcd is full'
+check "... and a move is refused" prints 'etcd is full, so' failover mail
 pool_etcdctl server03 alarm disarm
 require "etcd has room again" wait_for 60 lab_baton check
 

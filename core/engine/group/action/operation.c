@@ -122,6 +122,7 @@ static void end_failed_fence(struct group *g, struct group_effects *fx, const ch
     if (g->fence_fails++ == 0 && !g->shadow) {
         effects_add_notice(fx, GROUP_NOTICE_BLOCKED, g->operation.node, "no fence worked: %s", why);
     }
+    SET_TEXT(g->fence_error, why);
     g->fence_ms =
         g->now_ms + group_backoff_ms(GROUP_STOP_AGAIN_MS, 2, g->fence_fails, GROUP_AGAIN_MAX_MS);
     end_operation(g, fx, false, why);

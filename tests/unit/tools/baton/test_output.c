@@ -137,6 +137,8 @@ static const struct {
       "off?",
       "\"text\":\"mail is DOWN for 10 s. server01 does not answer.",
       "BLOCKED (unconfirmed) for 5 s"}},
+    {"'fence_error':'no route'," WAITS("unconfirmed", "server01", "'answers':false"),
+     {"server01 does not answer. No fence has worked (no route). server02 is ready.\n"}},
     {WAITS("unconfirmed", "server01", "'answers':true"),
      {"Baton can't see whether the service runs on server01.",
       "\nIs it stopped on server01? Then: baton confirm-stopped"}},
