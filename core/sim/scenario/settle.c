@@ -146,12 +146,32 @@ static bool has_failback_begun(const struct run *run, int64_t since_ms)
     return false;
 }
 
+/* Returns true if one node has changed its state, and no other. That is a repair in place. */
+static bool has_only_changed(const struct run *run, int node)
+{
+    const struct run_entry *entry = run->timeline.entry;
+    bool has_changed = false;
+
+    for (int i = run->timeline.n_entries - 1; i >= 0; i--) {
+        if (entry[i].at_ms < run->scenario->present_ms) {
+            break;
+        }
+        if (entry[i].kind == RUN_STATE && entry[i].node != node) {
+            return false;
+        }
+        has_changed |= entry[i].kind == RUN_STATE;
+    }
+    return has_changed;
+}
+
+/* After a repair in place, a failback is not the fault's consequence: it was due anyway. */
 static bool is_failback_due(const struct run *run)
 {
     const struct controller *controller = run_get_controller(run);
 
     return controller != NULL && run->snapshot.blocked == GROUP_BLOCKED_NONE &&
-           is_guard_due(controller, FSM_FAILING_BACK, run->scenario->end_ms);
+           is_guard_due(controller, FSM_FAILING_BACK, run->scenario->end_ms) &&
+           !has_only_changed(run, run->snapshot.owner);
 }
 
 static bool is_quiet(const struct run *run, const struct wait *wait)

@@ -57,6 +57,7 @@ check "a failback to the active node changes nothing alike" \
 check "an unknown node is refused alike" refuses_alike failover --to server09
 check "a failover does what its dry run has shown" does_as_shown failover --wait
 require "server02 serves" settles_on server02
+check "a repair's dry run ends before a failback that is due anyway" answers '.outcome.serves == "server02"' simulate crash_service server02
 check "the expected outage has the measured start" answers '.outcome.outage_ms | . > 2000 and . < 6000' failback --dry-run
 check "a failback does what its dry run has shown" does_as_shown failback --wait
 require "server01 serves" settles_on server01
