@@ -65,9 +65,10 @@ if [ "$verb" = confirm ]; then
         mktemp -d "$grant/attempt-$attempt/XXXXXX" >/dev/null || exit 3
         [ -f "$grant/alive" ] || exit 3
     done
-    # The attempt may come from a journal that was restored from a backup, and predate a grant.
+    # The attempt may come from a journal that was restored from a backup, and predate a grant. A trial has a shorter
+    # number, which says nothing about real grants.
     for grant in ?????????????????; do
-        if [ "$grant" -gt "$attempt" ] 2>/dev/null; then
+        if [ ${#grant} = ${#attempt} ] && [ "$grant" -gt "$attempt" ] 2>/dev/null; then
             exit 3
         fi
     done

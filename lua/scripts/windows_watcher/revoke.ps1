@@ -50,10 +50,11 @@ if ($verb -eq 'confirm') {
         if (-not (Test-OnServer ([IO.Path]::Combine($path, "attempt-$attempt")))) { exit 3 }
         if (-not [IO.File]::Exists([IO.Path]::Combine($path, 'alive'))) { exit 3 }
     }
-    # The attempt may come from a journal that was restored from a backup, and predate a grant.
+    # The attempt may come from a journal that was restored from a backup, and predate a grant. A trial has a shorter
+    # number, which says nothing about real grants.
     foreach ($path in [IO.Directory]::GetDirectories($directory)) {
         $name = [IO.Path]::GetFileName($path)
-        if (($name -match '^\d{17}$') -and ([int64]$name -gt [int64]$attempt)) { exit 3 }
+        if (($name -match '^\d{17}$') -and ($attempt.Length -eq 17) -and ([int64]$name -gt [int64]$attempt)) { exit 3 }
     }
 } else {
     # Also revoke older grants on the share: a journal that was restored from a backup may lack some.
