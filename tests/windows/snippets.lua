@@ -119,7 +119,8 @@ local made = {
         return function(node)
             host.node("server02", { transport = "winrm" })
             local spec = { resources = {}, probes = { share = { kind = "share" } } }
-            for _, one in ipairs(m.make_checks(spec, { clock = function() end, run_probe = function() end })) do
+            local tools = { clock = function() end, run_probe = function() end, list = { judged = {} } }
+            for _, one in ipairs(m.make_checks(spec, tools)) do
                 pcall(one.run, node)
             end
         end
