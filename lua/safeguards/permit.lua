@@ -29,6 +29,10 @@ local OVERTAKEN = 3 -- the exit code of change.sh if the status was out of date
 local RETRY_UNANSWERED = 10 -- seconds before a request is repeated
 local RETRY_FAILED     = 60
 
+-- An installation does several times the work of a status check, and must also finish on a server that is just fast
+-- enough for that check. REQUESTS_MAX in core/engine/controller/housekeeping.c allows for this.
+local INSTALL_TIME_FACTOR = 6
+
 ---@class NodeFiles
 ---@field is_current boolean?    the files were installed for the node's present resources
 ---@field version integer        rises whenever the files become out of date
@@ -164,15 +168,13 @@ end
 
 -- Logs a failed request. Returns the earliest time for the next one.
 local function schedule_retry(result, what, node)
-    if result.unknown then
-        return now() + RETRY_UNANSWERED
-    elseif result.ok or result.code == OVERTAKEN then
+    if result.ok or result.code == OVERTAKEN then
         return now()
-    elseif not has_error(result) then
+    elseif not (result.unknown or has_error(result)) then
         return math.huge
     end
     log("warning", ("can't %s on %s: %s; see baton-nodes(7)"):format(what, node.name, remote.format_error(result)))
-    return now() + RETRY_FAILED
+    return now() + (result.unknown and RETRY_UNANSWERED or RETRY_FAILED)
 end
 
 -- The order matters under a running service: first the permit, then the stop list that revokes it, then the drop-ins.
@@ -220,7 +222,7 @@ end
 ---@param list ResourceList
 ---@param node Node
 ---@param status NodeStatus
----@param timeout number  seconds
+---@param timeout number  seconds for a status check
 ---@param periodic? boolean  no decision waits for the status
 function permit.update(list, node, status, timeout, periodic)
     local state = files[node]
@@ -235,7 +237,7 @@ function permit.update(list, node, status, timeout, periodic)
     local is_unexpected = status.runs and not node.owns_group and change == "keep" and group.active_node
     local is_role_known = status.report or not list:has_data_writer()
     if is_role_known and not is_unexpected and is_install_due(list, node, report, periodic) then
-        install(list, node, change, stamp, timeout)
+        install(list, node, change, stamp, timeout * INSTALL_TIME_FACTOR)
         list:forget_cached_status(node)
     elseif change ~= "keep" and now() >= state.change_at then
         local result = node:exec { command = remote.shell(CHANGE, group.name, change, stamp), timeout = timeout,

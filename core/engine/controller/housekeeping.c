@@ -2,7 +2,7 @@
  * that it neither delays a report nor makes one time out. */
 #include "internal.h"
 
-#define REQUESTS_MAX 3 /* the task may take as long as this many status checks */
+#define REQUESTS_MAX 8 /* the task may take as long as this many status checks */
 
 static void end_task(struct housekeeping *work)
 {
