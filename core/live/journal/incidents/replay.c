@@ -109,14 +109,15 @@ static void add_outage(json_t *incident, int64_t ms)
         incident, "outage_ms", json_integer(json_int_at(incident, "outage_ms") + ms));
 }
 
-/* Opens a failure. Planned work that is in progress becomes one. */
+/* Opens a failure. Planned work that is in progress becomes one. The clock may have been set back
+ * since the last failure. */
 static void open_failure(struct replay *r, const char *cause)
 {
     if (r->service != NULL) {
         json_object_set_new(r->service, "kind", json_string("failure"));
     } else if (
         r->last_failure != NULL &&
-        r->now_ms - json_int_at(r->last_failure, "ended_ms") < RELAPSE_MS) {
+        llabs(r->now_ms - json_int_at(r->last_failure, "ended_ms")) < RELAPSE_MS) {
         r->service = r->last_failure;
         json_object_set_new(r->service, "ended_ms", json_null());
     } else {
