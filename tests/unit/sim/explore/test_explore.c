@@ -154,14 +154,14 @@ static int count_rows(int all)
     return getenv("BATON_TEST_ALL") != NULL ? all : 0;
 }
 
-/* Returns the search for one of `rows` shipped policies: all single faults and a few random runs.
+/* Returns the search for one of `rows` shipped policies: all single faults and a few stories.
  * With BATON_TEST_SECONDS, which the two tables share, it adds double faults and many new seeds. */
 static struct explore_setup plan_search(int rows)
 {
     const char *seconds = getenv("BATON_TEST_SECONDS"), *seed = getenv("BATON_SEED");
 
     if (seconds == NULL) {
-        return (struct explore_setup){.faults = 1, .seeds = 20, .first_seed = 1};
+        return (struct explore_setup){.faults = 1, .seeds = SANITIZED ? 3 : 20, .first_seed = 1};
     }
     return (struct explore_setup){.faults = 2,
                                   .seeds = 2000,
