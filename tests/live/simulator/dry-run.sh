@@ -22,7 +22,8 @@ require "both nodes are well" settles_on server01
 
 list_rows() { lab_baton history --json --limit 5000 | jq -c '.[] | select(.kind != "note")'; }
 count_rows() { list_rows | wc -l; }
-describe_lab() { list_rows; cat "$LAB_DIR/hooks"; lab_each on 'ip -br address; systemctl show -p InvocationID records' | sort; } 2>&1
+describe_server() { on "$1" 'ip -br address; systemctl show -p InvocationID records'; }
+describe_lab() { list_rows; cat "$LAB_DIR/hooks"; describe_server server01; describe_server server02; } 2>&1
 
 # The processes of the dry runs may only read files and local addresses, and write their response.
 touches_nothing() {
