@@ -241,7 +241,7 @@ static void apply_to_resources(struct sim *sim, const struct sim_fault *fault)
 
 /* ---- Links, share, clocks -------------------------------------------------------------------- */
 
-static void update_link(struct sim_link *link, const struct sim_fault *fault)
+static void update_link(struct sim_link *link, const struct sim_fault *fault, bool is_unplugged)
 {
     if (fault->kind == SIM_CUT) {
         link->cut = true;
@@ -250,17 +250,18 @@ static void update_link(struct sim_link *link, const struct sim_fault *fault)
     } else if (fault->kind == SIM_SLOW) {
         link->delay_ms = fault->ms;
     } else {
-        *link = (struct sim_link){.cut = false};
+        *link = (struct sim_link){.cut = is_unplugged};
     }
 }
 
 static void apply_link_fault(struct sim *sim, const struct sim_fault *fault)
 {
     int from = model_resolve_host(sim, fault->place), to = model_resolve_host(sim, fault->other);
+    bool is_unplugged = from != to && (sim->unplugged[from] || sim->unplugged[to]);
 
-    update_link(&sim->link[from][to], fault);
+    update_link(&sim->link[from][to], fault, is_unplugged);
     if (!fault->one_way) {
-        update_link(&sim->link[to][from], fault);
+        update_link(&sim->link[to][from], fault, is_unplugged);
     }
 }
 
