@@ -452,6 +452,22 @@ void standing_update(struct group *g, struct group_effects *fx)
     }
 }
 
+/* Returns true if a start, which waits for the probe, is the newest word on the owner's port. */
+static bool has_start_opened(const struct group *g, int probe)
+{
+    const struct group_node *n = &g->node[g->owner];
+
+    for (int i = 0; i < g->rules.n_resources; i++) {
+        const struct group_resource *r = &n->status.resource[i];
+
+        if ((g->rules.resource[i].probes >> probe & 1) != 0 && !g->rules.resource[i].address) {
+            return r->status.state == GROUP_RESOURCE_RUNNING &&
+                   r->history.verified_ms > n->health.probe[probe].seen_ms;
+        }
+    }
+    return false;
+}
+
 /* Returns whether the owner accepts connections on a port; GROUP_UNSURE if no probe tests one. */
 static enum group_answer is_any_port_open(const struct group *g)
 {
@@ -461,7 +477,7 @@ static enum group_answer is_any_port_open(const struct group *g)
         const struct group_health *h = &g->node[g->owner].health.probe[i];
 
         if (g->rules.probe[i].own && g->rules.probe[i].response_timeout_ms > 0) {
-            if (h->last == GROUP_OK || h->value >= ERROR_REPLY) {
+            if (h->last == GROUP_OK || h->value >= ERROR_REPLY || has_start_opened(g, i)) {
                 return GROUP_YES;
             }
             answer = GROUP_NO;
