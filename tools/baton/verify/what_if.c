@@ -168,7 +168,8 @@ static int simulate_here(const struct args *args, const char *file, const json_t
     }
     if (report != NULL && file == NULL) {
         char *text = text_format_alloc(
-            "no batond listens at %s, so this is not the present state of your group",
+            "no batond listens at %s, so this is not the present state of your group; for that, "
+            "start batond or use --socket",
             args->socket);
 
         json_object_update_missing_new(report, json_pack("{s:o}", "warning", text_to_json(text)));
