@@ -367,7 +367,8 @@ static void end_move(struct promise *p, const struct promise_move *move)
 {
     struct promise_node *n = &p->node[move->target];
     bool is_undisturbed = p->fault_ms < move->began_ms && p->running.since_ms < move->began_ms &&
-                          p->status.wanted == GROUP_WANT_RUNNING;
+                          p->status.wanted == GROUP_WANT_RUNNING &&
+                          ability_can_lead(p->sim, p->sim->controller_place);
     bool has_started = move->kind != GROUP_MOVE_EVICT && (move->kind != GROUP_MOVE_REMEDIATION ||
                                                           promise_is_restart(p, move->remediation));
 
