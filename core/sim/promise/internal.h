@@ -23,6 +23,7 @@ struct promise_node {
     struct ability can;
     struct period reachable, silent, frozen, worked_on, hidden, unready, instance;
     struct period overdue;   /* work on it has taken so long that it counts as a fault */
+    struct period job;       /* a resource is starting or stopping */
     struct period rejects;   /* a firewall rejects Baton's login */
     struct period flaky;     /* its link to the controller loses or delays packets */
     int64_t answered_ms;     /* when it was last reachable for long enough to answer */

@@ -77,6 +77,20 @@ static bool needs_repaired_standby(const struct promise *p)
            (owner->can.accepts || owner->can.hangs);
 }
 
+/* Price: a start keeps its doubled timeout when it outlasts the move that has begun it. Doubling
+ * can't give it more than twice the time of the outage before it. */
+static bool has_long_start(const struct promise *p)
+{
+    if (p->status.owner == GROUP_NOBODY || find_untried(p) != GROUP_NOBODY) {
+        return false;
+    }
+
+    const struct period *job = &p->node[p->status.owner].job;
+    int64_t longest_ms = p->start_ms + 2 * (job->since_ms - p->served.since_ms);
+
+    return job->holds && !has_lasted(p, *job, longest_ms);
+}
+
 /* 1. Baton is never idle for over two minutes, or for over restarts_within after a restart that did
  * not help. */
 static void check_idle(struct promise *p)
@@ -98,6 +112,11 @@ static void check_idle(struct promise *p)
     if (needs_repaired_standby(p)) {
         promise_pay(p, PROMISE_REPAIRED_STANDBY, p->served.since_ms);
         p->busy_ms = p->sim->now_ms;
+        return;
+    }
+    if (has_long_start(p)) {
+        promise_pay(p, PROMISE_LONG_START, p->node[p->status.owner].job.since_ms);
+        p->busy_ms = p->excused_ms = p->sim->now_ms;
         return;
     }
     promise_break(

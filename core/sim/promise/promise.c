@@ -225,6 +225,7 @@ static void update_node(struct promise *p, int node)
     period_set(p, &n->silent, n->can.is_silent);
     period_set(p, &n->frozen, p->sim->node[node].hung || p->sim->node[node].disk_hangs);
     period_set(p, &n->instance, n->can.has_instance);
+    period_set(p, &n->job, n->can.has_job);
     period_set(p, &n->worked_on, n->can.is_worked_on);
     period_set(p, &n->overdue, has_lasted(p, n->worked_on, p->start_ms / 2));
     period_set(p, &n->hidden, p->sim->node[node].hides_ports);
