@@ -195,8 +195,9 @@ static void check_progress(struct promise *p)
     limit_ms += restart >= 0 ? p->policy.rules.remediation[restart].within_ms : 0;
 
     int node = find_candidate(p, limit_ms);
+    bool is_restarting = p->status.move.kind == GROUP_MOVE_REMEDIATION; /* That closes the ports. */
 
-    if (node == GROUP_NOBODY ||
+    if (node == GROUP_NOBODY || is_restarting ||
         p->sim->now_ms - sim_max_ms(p->excused_ms, p->fault_ms) < limit_ms) {
         return;
     }

@@ -344,6 +344,9 @@ static void update_attempts(struct promise *p, int node)
     if ((is_owner && !n->can.has_defect) || (is_probed && n->outage_probes == 0)) {
         n->is_unrepaired = false;
     }
+    if (!is_owner && n->can.up_ms > n->failing.since_ms && n->outage_probes == 0) {
+        n->failed_resource = -1; /* The restart of a required service has cured the check. */
+    }
 }
 
 static void begin_move(struct promise *p, const struct promise_move *move)
