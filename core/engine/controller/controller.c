@@ -279,6 +279,7 @@ struct controller *controller_new(const struct controller_setup *setup)
     c->record_arg = setup->record_arg;
     c->hands_over = setup->hands_over;
     c->needs_node = setup->needs_node;
+    c->is_etcd_full = setup->is_etcd_full;
     c->has_inherited_failover = setup->memory.has_owner_failed;
     c->add_answers = setup->add_answers;
     c->headline = setup->headline;

@@ -66,6 +66,9 @@ struct controller_setup {
     /* In a pool: called with `record_arg` before a power fence. YES: etcd would lose its majority
      * with the node. UNSURE: ask again in a moment. NULL: no pool. */
     enum group_answer (*needs_node)(void *arg, int node);
+    /* In a pool: called with `record_arg` before a move of the policy. True: etcd has no room for
+     * the next owner. NULL: no pool. */
+    bool (*is_etcd_full)(void *arg);
     /* For the simulator, whose groups have no `servers` in common: merges the other groups' answers
      * from the node's server into `answers`. Gets `record_arg`. May be NULL. */
     void (*add_answers)(void *arg, int node, struct group_answers *answers);

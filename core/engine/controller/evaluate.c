@@ -179,6 +179,18 @@ static void apply_readiness(const struct controller *c, struct controller_verdic
     why->again_ms = GROUP_NEVER_MS;
 }
 
+/* Holds back a move that would stop a working service, and could not start it on its target. */
+static void apply_etcd_space(const struct controller *c, struct controller_verdict *why)
+{
+    bool ends_service = why->answer == GROUP_YES && c->group->down_since_ms == GROUP_NEVER_MS;
+
+    if (ends_service && c->is_etcd_full != NULL && c->is_etcd_full(c->record_arg)) {
+        snprintf(why->why, sizeof why->why, "etcd is full");
+        why->answer = GROUP_NO;
+        why->again_ms = GROUP_NEVER_MS;
+    }
+}
+
 static struct controller_verdict *evaluate_guard(struct controller *c, int transition, int node)
 {
     struct controller_verdict *why = &c->why[c->n_why++];
@@ -209,6 +221,7 @@ static struct controller_verdict *evaluate_guard(struct controller *c, int trans
         apply_reason(c, why);
     }
     apply_readiness(c, why);
+    apply_etcd_space(c, why);
     return why;
 }
 

@@ -245,6 +245,7 @@ struct controller {
     void *record_arg;
     bool (*hands_over)(void *arg, const char *group);     /* see controller_setup */
     enum group_answer (*needs_node)(void *arg, int node); /* likewise */
+    bool (*is_etcd_full)(void *arg);                      /* likewise */
     bool has_inherited_failover; /* the previous controller has left one unfinished */
     void (*add_answers)(void *arg, int node, struct group_answers *answers); /* likewise */
     char *(*headline)(const struct controller *controller, struct world *world);

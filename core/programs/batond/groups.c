@@ -45,6 +45,13 @@ static enum group_answer needs_node(void *arg, int node)
     return etcd_health_needs_node(slot->daemon->etcd_health, slot->site, node);
 }
 
+static bool is_etcd_full(void *arg)
+{
+    const struct daemon_group *slot = arg;
+
+    return etcd_health_is_full(slot->daemon->etcd_health);
+}
+
 /* Runs a readiness check that involves no node. */
 static void evaluate_readiness(
     void *arg, enum readiness_fact fact, struct readiness_fact_result *result)
@@ -150,6 +157,7 @@ void daemon_attach_group(
         .waited_ms = daemon->pool != NULL ? pool_get_age_ms(daemon->pool) : 0,
         .hands_over = daemon->pool != NULL ? hands_over : NULL,
         .needs_node = daemon->pool != NULL ? needs_node : NULL,
+        .is_etcd_full = daemon->pool != NULL ? is_etcd_full : NULL,
         .headline = control_format_headline,
         .fencing_tokens = config_uses_tokens(group),
     };

@@ -17,7 +17,7 @@ install_fence() { printf '#!/bin/sh\nlogger the fence has run\nexit 1\n' | lab_w
 has_fenced() { on server03 'journalctl | grep "the fence has run"'; }
 
 lab_each install_fence
-pool_guard fence=hook restarts=0
+pool_guard fence=hook restarts=0 failback=true failback_after=20
 require "the third machine runs the group" wait_for 60 lab_status '.controller == "server03" and .phase == "running"'
 
 # ---- A spare ----
@@ -36,14 +36,20 @@ check "its history names the first" pool_at server02 prints 'server03 has also r
 on server03 'systemctl start batond'
 require "the group returns" wait_for 60 lab_status '.controller == "server03" and .phase == "running"'
 
-# ---- A full etcd ----
+# ---- A full etcd, while a failback is to come ----
+lab_kill_service server01
+require "server02 takes over" wait_for 60 lab_all_well server02
+lab_on server01 nft -f - <<<"table inet deaf { chain in { type filter hook input priority 0; tcp dport 22 drop; }; }"
 on server03 "curl -fsS --cacert /etc/etcd/ca.pem --cert /etc/etcd/node.pem --key /etc/etcd/node.key \
     -d '{\"action\":\"ACTIVATE\",\"alarm\":\"NOSPACE\",\"memberID\":\"1\"}' https://$(lab_address server03):2379/v3/maintenance/alarm"
 check "a full etcd is critical" wait_for 40 prints 'CRITICAL.*etcd is full' check
 check "... and needs action" wait_for 60 has_mail 'ACTION NEEDED: etcd is full'
-check "... and a move is refused" prints 'etcd is full, so' failover mail
+check "... and a move is refused" prints 'etcd is full, so' failback mail
+on server01 'nft delete table inet deaf'
+check "... and so is the failback" wait_for 90 prints 'FailingBack: etcd is full' status --details
 pool_etcdctl server03 alarm disarm
-require "etcd has room again" wait_for 60 lab_baton check
+require "the failback follows when etcd has room again" wait_for 60 lab_all_well server01
+require "nothing is wrong then" wait_for 60 lab_baton check
 
 # ---- A dead etcd on the standby ----
 on server02 'sed -i s/CLIENT_CERT_AUTH=true/CLIENT_CERT_AUTH=false/\;/^ETCD_TRUSTED_CA/d /etc/default/etcd; systemctl restart etcd'
