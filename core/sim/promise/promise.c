@@ -7,7 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define START_TIMEOUT_MS 302000 /* of a resource without a configured one */
+#define START_TIMEOUT_MS 302000    /* of a resource without a configured one */
+#define STOP_TIMEOUT_MS  MINUTE_MS /* of a unit that reports none, as the simulator's do */
 
 const char *promise_price_name(enum promise_price price)
 {
@@ -227,7 +228,9 @@ static void update_node(struct promise *p, int node)
     period_set(p, &n->instance, n->can.has_instance);
     period_set(p, &n->job, n->can.has_job);
     period_set(p, &n->worked_on, n->can.is_worked_on);
-    period_set(p, &n->overdue, has_lasted(p, n->worked_on, p->start_ms / 2));
+    period_set(
+        p, &n->overdue,
+        has_lasted(p, n->worked_on, n->can.is_stopping ? STOP_TIMEOUT_MS : p->start_ms / 2));
     period_set(p, &n->hidden, p->sim->node[node].hides_ports);
     period_set(p, &n->rejects, p->sim->node[node].blocks_login);
     period_set(p, &n->unready, n->can.fails_check);

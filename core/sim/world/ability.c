@@ -130,6 +130,7 @@ static void assess_state(const struct sim *sim, int node, int index, struct abil
     a->has_defect |= misbehaves || (!r->up && !is_excused) || replica_is_suspended(sim, r);
     a->shows_defect |= !r->up && (moves || is_service) && r->ending != SIM_ENDING_UNNOTICED;
     a->is_worked_on |= is_excused;
+    a->is_stopping |= is_excused && sim->now_ms < r->restarted_ms - r->start_ms;
     a->restarted_ms = sim_max_ms(a->restarted_ms, r->restarted_ms);
     a->has_services &= moves || (r->up && !misbehaves);
     if (!is_service) {

@@ -17,6 +17,7 @@ struct ability {
     bool has_defect;   /* a resource is down or misbehaves, other than by somebody's work on it */
     bool shows_defect; /* a status check would show a resource as down */
     bool is_worked_on; /* somebody restarts or upgrades a resource, and a status check shows that */
+    bool is_stopping;  /* that restart has not stopped it yet */
     bool has_job;      /* a resource is starting or stopping, or a package manager is at work */
     bool accepts;      /* a service with a port responds, if only with an error */
     bool hangs;        /* a service accepts connections, and does not respond */
