@@ -81,17 +81,20 @@ bool serving_is_only_unknown(const struct group *g, int node)
            group_is_node_reachable(g, node);
 }
 
-/* Returns true if the node has all addresses, and one of the other resources if there are any. */
+/* Returns true if the node has all addresses, and one of the other resources if there are any.
+ * One that an upgrade has stopped counts, because it is about to return. */
 static bool may_have_clients(const struct group *g, int node)
 {
     bool needs_service = false, has_service = false;
 
     for (int i = 0; i < g->rules.n_resources; i++) {
-        bool is_present = g->node[node].status.resource[i].status.state != GROUP_RESOURCE_STOPPED;
+        const struct group_resource_status *status = &g->node[node].status.resource[i].status;
+        bool is_present = status->state != GROUP_RESOURCE_STOPPED;
+        bool is_upgraded = status->stopped_by_job && status->package_lock;
 
         if (!g->rules.resource[i].address) {
             needs_service = true;
-            has_service |= is_present;
+            has_service |= is_present || is_upgraded;
         } else if (!is_present) {
             return false;
         }
