@@ -70,6 +70,7 @@ struct promise {
     int64_t clock_ms;   /* when a clock has last jumped */
     int64_t busy_ms;    /* when Baton has last acted, or had to wait */
     int64_t restart_ms; /* when it has last restarted the service in this outage, or 0 */
+    int64_t doubled_ms; /* the start timeout after the long starts of this outage, or 0 */
     int64_t excused_ms; /* when a price has last explained the outage */
     int64_t priced_ms[PROMISE_PRICES];
     struct {

@@ -77,18 +77,21 @@ static bool needs_repaired_standby(const struct promise *p)
            (owner->can.accepts || owner->can.hangs);
 }
 
-/* Price: a start keeps its doubled timeout when it outlasts the move that has begun it. Doubling
- * can't give it more than twice the time of the outage before it. */
+/* Returns when the owner's present or last start began, whoever has begun it. */
+static int64_t find_start_ms(const struct promise *p)
+{
+    const struct promise_node *owner = &p->node[p->status.owner];
+
+    return owner->job.holds ? owner->job.since_ms : owner->can.up_ms;
+}
+
+/* Price: the doubled timeout also holds for a start that is not a step of a move. */
 static bool has_long_start(const struct promise *p)
 {
     if (p->status.owner == GROUP_NOBODY || find_untried(p) != GROUP_NOBODY) {
         return false;
     }
-
-    const struct period *job = &p->node[p->status.owner].job;
-    int64_t longest_ms = p->start_ms + 2 * (job->since_ms - p->served.since_ms);
-
-    return job->holds && !has_lasted(p, *job, longest_ms);
+    return p->sim->now_ms < find_start_ms(p) + p->doubled_ms;
 }
 
 /* 1. Baton is never idle for over two minutes, or for over restarts_within after a restart that did
@@ -115,7 +118,7 @@ static void check_idle(struct promise *p)
         return;
     }
     if (has_long_start(p)) {
-        promise_pay(p, PROMISE_LONG_START, p->node[p->status.owner].job.since_ms);
+        promise_pay(p, PROMISE_LONG_START, find_start_ms(p));
         p->busy_ms = p->excused_ms = p->sim->now_ms;
         return;
     }
@@ -221,7 +224,7 @@ void never_none_check(struct promise *p)
         p->restart_ms = p->sim->now_ms;
     }
     if (has_lasted(p, p->served, MINUTE_MS)) {
-        p->restart_ms = 0;
+        p->restart_ms = p->doubled_ms = 0;
     }
     if (p->status.guard_waits) {
         p->excused_ms = p->sim->now_ms;

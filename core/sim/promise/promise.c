@@ -390,6 +390,17 @@ static void end_move(struct promise *p, const struct promise_move *move)
     }
 }
 
+/* Notes a start that was long enough to have run into its timeout. */
+static void end_step(struct promise *p, const struct promise_step *step)
+{
+    int64_t took_ms = p->sim->now_ms - step->began_ms;
+
+    if (step->kind == GROUP_STEP_START && took_ms >= p->start_ms / 2 &&
+        p->doubled_ms < GROUP_DAY_MS) {
+        p->doubled_ms = 2 * sim_max_ms(p->doubled_ms, took_ms);
+    }
+}
+
 void promise_observe(struct promise *p, const struct promise_status *status)
 {
     const struct promise_status before = p->status;
@@ -419,6 +430,9 @@ void promise_observe(struct promise *p, const struct promise_status *status)
     }
     if (is_other_move && status->move.kind != GROUP_MOVE_NONE) {
         begin_move(p, &status->move);
+    }
+    if (before.step.id != 0 && status->step.id != before.step.id) {
+        end_step(p, &before.step);
     }
     if (status->step.id != 0 && status->step.id != before.step.id) {
         no_harm_check_step(p, &status->step);
