@@ -1,4 +1,5 @@
 /* No harm: a stop needs a reason, as a start does. */
+#include "base/names.h"
 #include "internal.h"
 
 #include <string.h>
@@ -25,12 +26,25 @@ static bool is_planned(const struct promise_move *move)
     return move->kind == GROUP_MOVE_FAILBACK || move->kind == GROUP_MOVE_MANUAL;
 }
 
+/* True if the step is about a resource that a reload has added, and that has never worked. */
+static bool is_on_new_resource(const struct promise *p, const struct promise_step *step)
+{
+    const struct sim_node *at = &p->sim->node[step->node];
+    const char *name = p->policy.resource[step->action].sim_name;
+    int i = names_find(NAMES_OF(at->resource, at->n_resources), name);
+
+    return i >= 0 && at->resource[i].added && at->resource[i].optional;
+}
+
 static bool ends_service(const struct promise *p, const struct promise_step *step)
 {
     if (step->kind == GROUP_STEP_REMEDIATION) {
         return promise_is_restart(p, step->action);
     }
-    return step->kind == GROUP_STEP_STOP || step->kind == GROUP_STEP_FENCE;
+    if (step->kind == GROUP_STEP_STOP) {
+        return !is_on_new_resource(p, step);
+    }
+    return step->kind == GROUP_STEP_FENCE;
 }
 
 static bool has_probe(const struct promise *p, enum group_probe_role role, bool is_port)
