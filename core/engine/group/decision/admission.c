@@ -325,8 +325,8 @@ enum baton_err group_check_takeover(
     if (standing_is_common(group, node)) {
         return baton_fail(
             error, BATON_REFUSED,
-            "the same check has failed on %s, so a move would not help; to try it: baton failover "
-            "%s --to %s",
+            "the same check has failed on %s, so a move would not help (to try it: baton failover "
+            "%s --to %s)",
             group->node[node].name, group->name, group->node[node].name);
     }
     if (check_move_kind(group, intent, error) != BATON_OK ||
