@@ -325,11 +325,13 @@ static void update_group(struct promise *p)
     period_set(p, &p->proven, is_outage_visible(p, false));
 }
 
-/* An outage ends when the service has worked for a minute. */
+/* An outage ends when the service has worked for a minute, and the owner has no defect left. */
 static void update_attempts(struct promise *p, int node)
 {
     struct promise_node *n = &p->node[node];
     bool is_owner = node == p->status.owner;
+    bool is_owner_sound =
+        p->status.owner == GROUP_NOBODY || !p->node[p->status.owner].can.has_defect;
 
     period_set(p, &n->failing, is_owner && p->down.holds && n->reachable.holds);
     if (p->served.holds || p->status.wanted != GROUP_WANT_RUNNING) {
@@ -338,7 +340,7 @@ static void update_attempts(struct promise *p, int node)
     }
     if (is_owner) {
         n->is_tried = true;
-    } else if (has_lasted(p, p->served, MINUTE_MS)) {
+    } else if (has_lasted(p, p->served, MINUTE_MS) && is_owner_sound) {
         n->is_tried = false;
     }
 
