@@ -1,4 +1,4 @@
-return scenario "the address moves to a standby whose Postfix was restarted, although an unprobed service fails on all nodes" {
+return scenario "the address moves to a standby whose Postfix was restarted, while Dovecot fails unseen" {
     at(70, break_service("server01", "dovecot")),
     at(70, break_service("server02", "dovecot")),
     at(190, lose_daemon("server01", "postfix")),
