@@ -67,6 +67,7 @@ struct promise {
     int failed_node;    /* the owner whose fault has begun the last outage, or GROUP_NOBODY */
     int64_t silence_ms; /* duration of the last time in which all servers were silent */
     int64_t fault_ms;   /* when a fault has last begun or ended */
+    int64_t owner_ms;   /* when the owner has last changed */
     int64_t clock_ms;   /* when a clock has last jumped */
     int64_t busy_ms;    /* when Baton has last acted, or had to wait */
     int64_t restart_ms; /* when it has last restarted the service in this outage, or 0 */

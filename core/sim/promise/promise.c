@@ -412,6 +412,9 @@ void promise_observe(struct promise *p, const struct promise_status *status)
     if (status->has_controller) {
         p->status = *status;
     }
+    if (p->status.owner != before.owner) {
+        p->owner_ms = p->sim->now_ms;
+    }
     for (int i = 0; i < p->sim->n_nodes; i++) {
         update_node(p, i);
     }

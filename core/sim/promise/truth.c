@@ -25,12 +25,14 @@ static bool is_calm(const struct promise *p, int64_t ms)
 /* 1. The headline matches the client, after the time that the probes need. */
 static void check_headline(struct promise *p, const struct promise_report *report)
 {
+    bool is_probed = p->sim->now_ms - p->owner_ms >= ANSWER_MS; /* Only an owner's service is. */
+
     if (!report->says_up) {
         p->shown.headline_ms = p->sim->now_ms;
     }
     if (is_outage(p, p->notice_ms) && p->sim->now_ms - p->shown.headline_ms >= p->notice_ms) {
         promise_break(p, PROMISE_TRUTH, "the service is down, and the headline does not say so");
-    } else if (report->says_down && is_calm(p, p->notice_ms)) {
+    } else if (report->says_down && is_probed && is_calm(p, p->notice_ms)) {
         promise_break(p, PROMISE_TRUTH, "the service works, and the headline says that it is down");
     }
 }
