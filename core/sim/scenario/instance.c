@@ -239,6 +239,8 @@ enum baton_err instance_sync_power(struct run *run, struct baton_error *error)
                 "%s is down because its host %s is off",
                 instance_format_name(run, i, text, sizeof text), run_node_name(run, node));
             instance_kill(run, i, false);
+            run->audit.has_news = true; /* No other event may follow until the host boots. */
+            audit_update(run);
         } else if (run->sim->node[node].on && instance->home_down) {
             enum baton_err err = instance_start(run, i, error);
 
