@@ -198,9 +198,10 @@ static void check_progress(struct promise *p)
     limit_ms += restart >= 0 ? p->policy.rules.remediation[restart].within_ms : 0;
 
     int node = find_candidate(p, limit_ms);
-    bool is_restarting = p->status.move.kind == GROUP_MOVE_REMEDIATION; /* That closes the ports. */
+    /* A repair may close the owner's ports, by which needs_repaired_standby knows its price. */
+    bool is_repairing = p->status.move.kind == GROUP_MOVE_REMEDIATION;
 
-    if (node == GROUP_NOBODY || is_restarting ||
+    if (node == GROUP_NOBODY || is_repairing ||
         p->sim->now_ms - sim_max_ms(p->excused_ms, p->fault_ms) < limit_ms) {
         return;
     }

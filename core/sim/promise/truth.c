@@ -25,7 +25,8 @@ static bool is_calm(const struct promise *p, int64_t ms)
 /* 1. The headline matches the client, after the time that the probes need. */
 static void check_headline(struct promise *p, const struct promise_report *report)
 {
-    bool is_probed = p->sim->now_ms - p->owner_ms >= ANSWER_MS; /* Only an owner's service is. */
+    /* Baton probes the service only on the owner, so an adopted instance has no results yet. */
+    bool is_probed = p->sim->now_ms - p->owner_ms >= ANSWER_MS;
 
     if (!report->says_up) {
         p->shown.headline_ms = p->sim->now_ms;

@@ -452,7 +452,7 @@ void standing_update(struct group *g, struct group_effects *fx)
     }
 }
 
-/* Returns true if a start, which waits for the probe, is the newest word on the owner's port. */
+/* Returns true if a start has seen the probe pass on the owner since its last periodic run. */
 static bool has_start_opened(const struct group *g, int probe)
 {
     const struct group_node *n = &g->node[g->owner];
