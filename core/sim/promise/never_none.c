@@ -41,6 +41,13 @@ static int find_restart(const struct promise *p)
     return -1;
 }
 
+static bool is_restarting(const struct promise *p)
+{
+    const struct promise_move *move = &p->status.move;
+
+    return move->kind == GROUP_MOVE_REMEDIATION && promise_is_restart(p, move->remediation);
+}
+
 static bool is_move_delayed(const struct promise *p)
 {
     return p->status.guard_waits ||
@@ -198,10 +205,9 @@ static void check_progress(struct promise *p)
     limit_ms += restart >= 0 ? p->policy.rules.remediation[restart].within_ms : 0;
 
     int node = find_candidate(p, limit_ms);
-    /* A repair may close the owner's ports, by which needs_repaired_standby knows its price. */
-    bool is_repairing = p->status.move.kind == GROUP_MOVE_REMEDIATION;
 
-    if (node == GROUP_NOBODY || is_repairing ||
+    /* A restart closes the owner's ports, by which needs_repaired_standby knows its price. */
+    if (node == GROUP_NOBODY || is_restarting(p) ||
         p->sim->now_ms - sim_max_ms(p->excused_ms, p->fault_ms) < limit_ms) {
         return;
     }
@@ -218,10 +224,9 @@ static void check_progress(struct promise *p)
 void never_none_check(struct promise *p)
 {
     const struct promise_step *step = &p->status.step;
-    const struct promise_move *move = &p->status.move;
     bool acts = step->id != 0 && step->kind != GROUP_STEP_STATUS;
 
-    if (move->kind == GROUP_MOVE_REMEDIATION && promise_is_restart(p, move->remediation)) {
+    if (is_restarting(p)) {
         p->restart_ms = p->sim->now_ms;
     }
     if (has_lasted(p, p->served, MINUTE_MS)) {

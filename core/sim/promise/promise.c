@@ -8,6 +8,7 @@
 #include <string.h>
 
 #define START_TIMEOUT_MS 302000    /* of a resource without a configured one */
+#define MARGIN_MS        2000      /* by which a unit's own timeout comes before Baton's */
 #define STOP_TIMEOUT_MS  MINUTE_MS /* of a unit that reports none, as the simulator's do */
 
 const char *promise_price_name(enum promise_price price)
@@ -85,6 +86,13 @@ static bool tests_service(const struct promise *p, int probe)
     return rules->own || rules->needed || rules->role == GROUP_ROLE_NONE;
 }
 
+static int64_t get_start_timeout_ms(const struct promise *p, int resource)
+{
+    int64_t ms = p->policy.rules.resource[resource].start_timeout_ms;
+
+    return ms > 0 ? ms : START_TIMEOUT_MS;
+}
+
 void promise_set_policy(struct promise *p, const struct policy_table *table)
 {
     const struct group_rules *rules = &table->rules;
@@ -108,9 +116,7 @@ void promise_set_policy(struct promise *p, const struct policy_table *table)
         }
     }
     for (int i = 0; i < group_count_judged(rules); i++) {
-        int64_t ms = rules->resource[i].start_timeout_ms;
-
-        p->start_ms = sim_max_ms(p->start_ms, ms > 0 ? ms : START_TIMEOUT_MS);
+        p->start_ms = sim_max_ms(p->start_ms, get_start_timeout_ms(p, i));
     }
 }
 
@@ -325,13 +331,13 @@ static void update_group(struct promise *p)
     period_set(p, &p->proven, is_outage_visible(p, false));
 }
 
-/* An outage ends when the service has worked for a minute, and the owner has no defect left. */
+/* An outage ends when the service has worked for a minute, and its required services work. */
 static void update_attempts(struct promise *p, int node)
 {
     struct promise_node *n = &p->node[node];
     bool is_owner = node == p->status.owner;
     bool is_owner_sound =
-        p->status.owner == GROUP_NOBODY || !p->node[p->status.owner].can.has_defect;
+        p->status.owner == GROUP_NOBODY || p->node[p->status.owner].can.has_services;
 
     period_set(p, &n->failing, is_owner && p->down.holds && n->reachable.holds);
     if (p->served.holds || p->status.wanted != GROUP_WANT_RUNNING) {
@@ -392,13 +398,13 @@ static void end_move(struct promise *p, const struct promise_move *move)
     }
 }
 
-/* Notes a start that was long enough to have run into its timeout. */
+/* Notes a start that has run into its timeout. */
 static void end_step(struct promise *p, const struct promise_step *step)
 {
     int64_t took_ms = p->sim->now_ms - step->began_ms;
 
-    if (step->kind == GROUP_STEP_START && took_ms >= p->start_ms / 2 &&
-        p->doubled_ms < GROUP_DAY_MS) {
+    if (step->kind == GROUP_STEP_START && p->doubled_ms < GROUP_DAY_MS &&
+        took_ms >= get_start_timeout_ms(p, step->action) - MARGIN_MS) {
         p->doubled_ms = 2 * sim_max_ms(p->doubled_ms, took_ms);
     }
 }
