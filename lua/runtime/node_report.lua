@@ -146,7 +146,7 @@ local function mark_added(list, node, report)
     for i, r in ipairs(list) do
         local state = report[i].state
         local is_new = record.new[r.name] and node.owns_group and state ~= "unknown"
-        if is_new then
+        if is_new and not report[i].awaits_move then
             track_new(list, node, i, report[i])
         end
         local is_present = state ~= "stopped" and state ~= "unknown"

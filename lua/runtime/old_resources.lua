@@ -231,6 +231,13 @@ function Old:is_change_pending(i)
     return not find_first(self.entries, function(entry) return entry.is_current and entry.index == i end)
 end
 
+--- Returns false if a resource of the earlier configuration stands in for resource `i` until the next move.
+---@param i integer  the resource's index
+---@return boolean
+function Old:is_recorded(i)
+    return find_first(self.entries, function(entry) return entry.index == i end) ~= nil
+end
+
 --- Returns the ports that only removed resources use. Such a resource may also run outside its unit.
 ---@return { slot: integer, port: integer }[]
 function Old:list_removed_ports()
@@ -408,8 +415,7 @@ function Old:merge_status(i, configured)
     -- An operator may have stopped the earlier configuration's resource and started the current one by hand.
     self.runs_current[i] = result.state == "stopped" and self:is_change_pending(i) and has_processes(configured[i])
     result.unready = configured[i].unready
-    local is_recorded = find_first(self.entries, function(entry) return entry.index == i end)
-    result.awaits_move = not is_recorded and not has_processes(configured[i])
+    result.awaits_move = not self:is_recorded(i) and not has_processes(configured[i])
     if self.runs_current[i] then
         return configured[i]
     end

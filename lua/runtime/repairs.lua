@@ -82,10 +82,12 @@ end
 
 -- Returns the index of the first newly configured resource from `first` on that can now be started, or nil.
 local function find_added(list, node, first)
+    local record = list:get_start_record()
     for i = first, #list do
-        local is_added = list.added[node][i] or list:get_start_record().new[list[i].name]
+        local is_added = list.added[node][i] or record.new[list[i].name]
         local is_pending = list:get_condition(node, i) == "pending" and is_added
-        if is_pending and not list:find_conflicting_node(node, i) then
+        local awaits_move = record.old[node] and not record.old[node]:is_recorded(i)
+        if is_pending and not awaits_move and not list:find_conflicting_node(node, i) then
             return i
         end
     end
