@@ -106,6 +106,21 @@ int change_find_owner(const struct change *change, int group)
         NODES_OF(change->group[group]), json_text_at(get_status(change, group), "active_node"));
 }
 
+bool change_moves_only_addresses(const struct change *change, int group)
+{
+    const json_t *node = get_node(change, group, change->group[group]->node[0].name);
+    const json_t *resources = json_object_get(node, "resources"), *resource;
+    size_t i;
+
+    json_array_foreach(resources, i, resource)
+    {
+        if (strcmp(json_text_at(resource, "kind"), "address") != 0) {
+            return false;
+        }
+    }
+    return json_array_size(resources) > 0;
+}
+
 static bool is_wanted_running(const json_t *status)
 {
     return !json_bool_at(status, "paused") && !json_bool_at(status, "stopped");

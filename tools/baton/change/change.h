@@ -45,6 +45,8 @@ bool change_runs_on_old(const struct change *change, int group);
 
 /* Returns the index of that group's active node, or GROUP_NOBODY. */
 int change_find_owner(const struct change *change, int group);
+/* Returns false also if batond has no status of the group. */
+bool change_moves_only_addresses(const struct change *change, int group);
 
 /* ---- change_config.c ---- */
 

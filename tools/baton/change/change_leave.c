@@ -83,16 +83,19 @@ void change_print_leaving(const struct change *change)
 
     for (const struct config_node *node = group->node; node < group->node + group->n_nodes;
          node++) {
-        if (is_leaving(change, node)) {
+        bool keeps_service =
+            change->removes_group && node - group->node == change_find_owner(change, last);
+
+        if (!is_leaving(change, node)) {
+            continue;
+        }
+        fprintf(
+            change->wizard.out, "  - take Baton's files off %s%s\n", node->name,
+            describe_key_removal(change, last, node));
+        if (!change_moves_only_addresses(change, last)) {
             fprintf(
-                change->wizard.out, "  - take Baton's files off %s%s\n", node->name,
-                describe_key_removal(change, last, node));
-            fprintf(
-                change->wizard.out, "  - %s the resources that Baton moves at boot on %s\n",
-                change->removes_group && node - group->node == change_find_owner(change, last)
-                    ? "start"
-                    : "start none of",
-                node->name);
+                change->wizard.out, "  - on %s, %s any service that runs on one server at a time\n",
+                node->name, keeps_service ? "enable" : "disable");
         }
     }
 }
