@@ -87,16 +87,6 @@ static bool is_notable(const struct run_entry *entry)
     }
 }
 
-static void tell_fence(const struct run_entry *entry, struct text_buffer *out)
-{
-    const char *method = strstr(entry->name, ": ");
-    bool was_off = has_prefix(entry->name, group_step_name(GROUP_STEP_POWER));
-
-    text_append(
-        out, "%s (%s)", was_off ? "is off already" : "is fenced",
-        method != NULL ? method + 2 : entry->name);
-}
-
 static void tell_entry(const struct run_entry *entry, struct text_buffer *out)
 {
     if (entry->kind == RUN_STATE) {
@@ -104,7 +94,7 @@ static void tell_entry(const struct run_entry *entry, struct text_buffer *out)
     } else if (entry->kind == RUN_HOOK && entry->summary[0] != '\0') {
         text_append(out, "%s", entry->text + strlen("controller: "));
     } else if (is_notable(entry) && entry->kind == RUN_STEP && entry->outcome == GROUP_OK) {
-        tell_fence(entry, out);
+        group_describe_fence(entry->name, out);
     } else if (is_notable(entry)) {
         text_append(out, "%s", entry->text);
     }

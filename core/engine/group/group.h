@@ -39,6 +39,7 @@
 #define BATON_ENGINE_GROUP_GROUP_H
 
 #include "base/error.h"
+#include "base/text.h"
 #include "engine/group/events.h"
 #include "engine/group/tables/decision.h"
 
@@ -218,6 +219,9 @@ const char *group_step_name(enum group_step_kind kind);
  * `text`. The kind of step is omitted if the action's name already begins with it. */
 const char *group_format_step(
     const struct group *group, enum group_step_kind kind, int action, char *text, size_t size);
+/* Appends what a successful step says of its node, such as "is fenced (ipmi)". `step` is a text of
+ * group_format_step. Returns false, and appends nothing, if the step is not about a fence. */
+bool group_describe_fence(const char *step, struct text_buffer *out);
 const char *group_step_status_name(enum group_step_status status);
 const char *group_resource_state_name(enum group_resource_state state);
 const char *group_outcome_name(enum group_outcome outcome);

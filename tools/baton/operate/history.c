@@ -56,19 +56,46 @@ static const char *format_row_time(const json_t *row, char *text, size_t size)
                : json_text_at(row, "time");
 }
 
-const char *history_format_line(const json_t *row, char *text, size_t size)
+/* The beginning and the end of a move have rows of their own, with the same texts. */
+static void format_transition(const json_t *row, char *text, size_t size)
 {
-    const char *kind = json_text_at(row, "kind");
-    char words[1024], when[64];
+    const char *from = json_text_at(row, "from"), *to = json_text_at(row, "to");
+    const char *event = json_text_at(row, "name");
+    bool is_of_move = strcmp(event, fsm_event_name(FSM_PROMOTE)) == 0 ||
+                      strcmp(event, fsm_event_name(FSM_RECLAIM)) == 0 ||
+                      strcmp(event, fsm_event_name(FSM_COMPLETED)) == 0;
+
+    snprintf(text, size, "%s", from);
+    append_text(text, size, " -> ", strcmp(from, to) != 0 ? to : "");
+    append_text(text, size, ": ", is_of_move ? "" : json_text_at(row, "text"));
+}
+
+/* Like format_details, but without internal names, and with the reason of a move only once. */
+static void format_plainly(const json_t *row, char *text, size_t size)
+{
+    const char *kind = json_text_at(row, "kind"), *outcome = json_text_at(row, "outcome");
+    bool is_done_step = strcmp(kind, "step-end") == 0 && strcmp(outcome, "ok") == 0;
 
     if (strncmp(kind, "move-", 5) == 0) {
         snprintf(
-            words, sizeof words, "%s %s: %s", json_text_at(row, "move_kind"),
-            strcmp(kind, "move-begin") == 0 ? "begins" : json_text_at(row, "outcome"),
-            json_text_at(row, "text"));
-    } else {
-        format_details(row, words, sizeof words);
+            text, size, "%s %s: %s", json_text_at(row, "move_kind"),
+            strcmp(kind, "move-begin") == 0 ? "begins" : outcome, json_text_at(row, "text"));
+    } else if (strcmp(kind, "transition") == 0) {
+        format_transition(row, text, size);
+    } else if (strcmp(kind, "grant") == 0 && json_int_at(row, "move_id") != 0) {
+        snprintf(text, size, "becomes the active server");
+    } else if (
+        !is_done_step ||
+        !group_describe_fence(json_text_at(row, "name"), &(struct text_buffer){text, size, 0})) {
+        format_details(row, text, size);
     }
+}
+
+const char *history_format_line(const json_t *row, char *text, size_t size)
+{
+    char words[1024], when[64];
+
+    format_plainly(row, words, sizeof words);
     snprintf(
         text, size, "%.8s  %s%s%s", format_row_time(row, when, sizeof when) + sizeof "2026-11-24",
         json_text_at(row, "node"), json_text_at(row, "node")[0] != '\0' ? "  " : "", words);

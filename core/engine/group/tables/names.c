@@ -91,6 +91,27 @@ const char *group_format_step(
     return text;
 }
 
+static bool is_step(const char *step, enum group_step_kind kind)
+{
+    size_t len = strlen(group_step_name(kind));
+
+    return strncmp(step, group_step_name(kind), len) == 0 && strcspn(step, " :") == len;
+}
+
+bool group_describe_fence(const char *step, struct text_buffer *out)
+{
+    const char *colon = strstr(step, ": "), *method = colon != NULL ? colon + 2 : step;
+    bool was_off = is_step(step, GROUP_STEP_POWER);
+
+    if (!was_off && !is_step(step, GROUP_STEP_FENCE)) {
+        return false;
+    }
+    text_append(
+        out, "%s (%s)", was_off ? "is off already" : "is fenced",
+        strcmp(method, "hook fence") == 0 ? "fence hook" : method);
+    return true;
+}
+
 const char *group_step_status_name(enum group_step_status status)
 {
     static const char *const names[] = {

@@ -46,6 +46,18 @@ static void read_record(sqlite3_stmt *stmt, struct replay *replay)
     }
 }
 
+/* An outage is dated back to the last good answer, and its reason was not known then. */
+static const char *describe_change(const struct span *span)
+{
+    if (span->state == SPAN_UP) {
+        return "clients are served";
+    }
+    if (span->began_ms < span->noticed_ms) {
+        return "the service is last seen working; the outage counts from here";
+    }
+    return span->why;
+}
+
 static void add_change(struct reading *reading, const struct span *span)
 {
     bool is_up = span->state == SPAN_UP;
@@ -59,7 +71,7 @@ static void add_change(struct reading *reading, const struct span *span)
         json_pack(
             "{s:s,s:I,s:o,s:s,s:o}", "time", date_format(span->began_ms, true, time), "wall_ms",
             (json_int_t)span->began_ms, "group", text_to_json(reading->query->group), "kind",
-            is_up ? "up" : "down", "text", text_to_json(is_up ? "clients are served" : span->why)));
+            is_up ? "up" : "down", "text", text_to_json(describe_change(span))));
 }
 
 static void read_span(struct reading *reading, struct replay *replay)

@@ -258,7 +258,13 @@ static const struct {
     "{'ok':true,'rows':[" ROW("step", "'step':'stop','name':'smtp','attempt':2,'outcome':'fail','text':'asked'") "," ROW("move-begin", "'move_kind':'failover','text':'smtp failed'") "," ROW( \
         "move-end",                                                                                                                                                                            \
         "'move_kind':'failover','outcome':'done','text':'in 2 s'") "," ROW("transition", "'from':'Active','to':'Degraded'") "," ROW("grant", "'epoch':8,'name':'5f0e'") "]}\n"
-#define ENDS "ends\n" /* in a response: batond then exits instead of only closing */
+#define PROMOTE_ROW                                                                                \
+    ROW("transition", "'name':'promote','from':'Standby','to':'FailingOver','text':'it is "        \
+                      "silent'")
+#define BEGIN_ROW ROW("move-begin", "'move_kind':'failover','text':'it is silent'")
+#define FENCE_ROW ROW("step-end", "'name':'fence-status: hook fence','outcome':'ok'")
+#define INCIDENT  "{'ok':true,'incident':{'steps':[" PROMOTE_ROW "," BEGIN_ROW "," FENCE_ROW "]}}\n"
+#define ENDS      "ends\n" /* in a response: batond then exits instead of only closing */
 #define MOVE                                                                                       \
     "{'event':'move','kind':'failover','group':'mail','from':'server01','target':'server02'}\n"    \
     "{'event':'forwarded','group':'mail','owner':'server02'}\n"                                    \
@@ -281,6 +287,11 @@ static const struct {
      110,
      {"11-14 22:13:20  server01  stop smtp (attempt 2) fail: asked", "failover begins: smtp failed",
       "failover done: in 2 s", "Active -> Degraded", "server01  becomes the active server"}},
+    {"history mail 4",
+     INCIDENT,
+     0,
+     {"Standby -> FailingOver\n", "failover begins: it is silent\n",
+      "is off already (fence hook)\n"}},
     {"history mail --follow",
      ROWS,
      0,
