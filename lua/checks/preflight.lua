@@ -406,7 +406,7 @@ local can_take = {
                 return remote.to_unknown(result)
             end
         end
-        return true, ("all %d addresses"):format(#group.addresses)
+        return true, #group.addresses == 1 and group.addresses[1].ip or ("all %d addresses"):format(#group.addresses)
     end,
 }
 

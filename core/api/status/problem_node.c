@@ -80,6 +80,22 @@ static const json_t *find_unknown_probe(const json_t *node)
     return NULL;
 }
 
+/* Returns true if a failed probe has not passed since. */
+static bool has_failing_probe(const json_t *node)
+{
+    const json_t *probe;
+    size_t i;
+
+    json_array_foreach(json_object_get(node, "probes"), i, probe)
+    {
+        if (member_equals(probe, "status", "fail") && !member_equals(probe, "last", "ok") &&
+            !member_is_true(probe, "resting")) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void problem_describe_node(const json_t *group, const json_t *node, struct problem *problem)
 {
     const char *name = get_string(node, "name");
@@ -100,10 +116,10 @@ void problem_describe_node(const json_t *group, const json_t *node, struct probl
             problem->cause, "Baton has no status of %s: %s.", name, get_string(node, "status_why"));
     } else if (count == 0 && problem_add_start_failure(node, problem)) {
         return;
-    } else if (member_equals(probe, "last", "ok")) {
+    } else if (count > 0 && !has_failing_probe(node)) {
         APPEND(
-            problem->cause, "On %s, the probe %s had failed, and has just passed again.", name,
-            failed);
+            problem->cause, "On %s, %s%s had failed, and %s just passed again.", name,
+            count == 1 ? "the probe " : "", failed, count == 1 ? "has" : "have");
     } else if (get_string(probe, "detail")[0] != '\0') {
         APPEND(
             problem->cause, "On %s, the probe %s fails: %s.", name, failed,

@@ -341,7 +341,9 @@ void readiness_check_drill(
         return;
     }
     fact_result->outcome = age_ms <= READINESS_DRILL_MS ? GROUP_OK : GROUP_FAIL;
-    if (hours < 48) {
+    if (hours == 0) {
+        snprintf(fact_result->detail, sizeof fact_result->detail, "within the last hour");
+    } else if (hours < 48) {
         snprintf(fact_result->detail, sizeof fact_result->detail, "%lld h ago", hours);
     } else {
         snprintf(fact_result->detail, sizeof fact_result->detail, "%lld days ago", hours / 24);

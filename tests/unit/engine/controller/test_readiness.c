@@ -210,7 +210,7 @@ TEST(drill_check_fails_after_90_days)
     ck_assert_int_eq(result.outcome, GROUP_FAIL);
     readiness_check_drill("mail", now_ms + day_ms, now_ms, &result); /* the clock was set back */
     ck_assert_int_eq(result.outcome, GROUP_OK);
-    ck_assert_str_eq(result.detail, "0 h ago");
+    ck_assert_str_eq(result.detail, "within the last hour");
     ck_assert_str_eq(result.advice, "test a move at a quiet hour: baton drill mail --wait");
 }
 

@@ -352,7 +352,8 @@ TEST(move_suspends_the_checks_and_counts_as_a_drill)
     ck_assert_int_eq(controller_group(controller)->owner, 1);
     ck_assert_int_ge(readiness_get_item(controller_readiness(controller), 5)->at_ms, at_ms);
     ck_assert_str_eq(readiness_get_item(controller_readiness(controller), 5)->name, "drill");
-    ck_assert_str_eq(readiness_get_item(controller_readiness(controller), 5)->detail, "0 h ago");
+    ck_assert_str_eq(
+        readiness_get_item(controller_readiness(controller), 5)->detail, "within the last hour");
 }
 
 TEST(reload_restarts_the_checks)
