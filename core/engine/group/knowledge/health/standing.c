@@ -97,14 +97,20 @@ static bool is_result_outdated(const struct group *g, int node, int probe)
     return false;
 }
 
-/* Returns true if the probe only repeats what the status says: that its resource does not run. */
+/* Returns true if the probe only repeats what the status says: that a resource which it tests does
+ * not run, or only for moments. */
 static bool follows_from_status(const struct group *g, int node, int probe)
 {
     const struct group_node *n = &g->node[node];
+    bool tests_all = g->rules.probe[probe].role == GROUP_ROLE_CLIENTS;
 
     for (int i = 0; i < g->rules.n_resources && n->health.probe[probe].value < ERROR_REPLY; i++) {
-        if ((g->rules.resource[i].probes >> probe & 1) != 0 && !g->rules.resource[i].address) {
-            return n->status.resource[i].status.state != GROUP_RESOURCE_RUNNING;
+        bool is_tested = tests_all || (g->rules.resource[i].probes >> probe & 1) != 0;
+        bool runs = n->status.resource[i].status.state == GROUP_RESOURCE_RUNNING &&
+                    !belief_is_crash_loop(g, node, i);
+
+        if (is_tested && !runs && !g->rules.resource[i].address) {
+            return true;
         }
     }
     return false;
