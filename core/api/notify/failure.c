@@ -279,6 +279,11 @@ bool failure_includes(const json_t *problem)
     return has_text(problem, "severity", "critical") || has_text(problem, "code", "unproven");
 }
 
+static bool is_worked_on(const struct group *g)
+{
+    return group_is_busy(g) && incident_find_side_repair(g) == NULL;
+}
+
 static bool is_long_outage(const json_t *status)
 {
     return json_int_at(status, "down_for_ms") >= EXCUSED_MS;
@@ -345,7 +350,7 @@ static void track_worsening(
     bool needs_person = is_blocked || is_stuck;
     int urgency = is_down ? 2 : 1;
 
-    if (needs_person && !group_is_busy(g) && json_int_at(incident, "urgency") < urgency) {
+    if (needs_person && !is_worked_on(g) && json_int_at(incident, "urgency") < urgency) {
         set_number(incident, "urgency", urgency);
     }
     if (is_down) {
@@ -363,7 +368,7 @@ static int64_t get_hold_ms(const struct group *g, bool is_blind)
     if (is_blind) {
         return HANDOVER_MS;
     }
-    return group_is_busy(g) ? RESULT_MS : 0;
+    return is_worked_on(g) ? RESULT_MS : 0;
 }
 
 /* Returns true if Baton is idle, and a person has caused the failure or has been asked to act. */
@@ -371,7 +376,7 @@ static bool awaits_person(const json_t *incident, const struct group *g)
 {
     bool is_person_aware = is_deliberate(g) || json_int_at(incident, "told_urgency") > 0;
 
-    return is_person_aware && !group_is_busy(g);
+    return is_person_aware && !is_worked_on(g);
 }
 
 void failure_update(
@@ -402,7 +407,7 @@ void failure_update(
     if (has_trouble) {
         track_worsening(incident, g, status, wall_ms);
     }
-    if (has_trouble || !is_over || group_is_busy(g)) {
+    if (has_trouble || !is_over || is_worked_on(g)) {
         set_number(incident, "active_ms", wall_ms);
     }
     set_flag(get_entry(incident, g->name), "stalled", has_trouble && awaits_person(incident, g));

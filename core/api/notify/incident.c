@@ -92,6 +92,17 @@ const json_t *incident_find_problem(const json_t *status, const char *code, cons
     return NULL;
 }
 
+const char *incident_find_side_repair(const struct group *g)
+{
+    if (g->move.kind != GROUP_MOVE_REMEDIATION) {
+        return NULL;
+    }
+
+    const struct group_node *node = &g->node[g->move.target];
+
+    return g->move.target != g->owner || node->health.ok == GROUP_YES ? node->name : NULL;
+}
+
 json_t *incident_update(
     json_t *incidents, const struct controller *controller, struct world *world, bool in_pool)
 {
@@ -109,7 +120,7 @@ json_t *incident_update(
     set_number(now, "wall_ms", wall_ms);
     failure_update(incidents, g, status, in_pool && is_cut_off, wall_ms);
     risk_update(incidents, controller, status, wall_ms);
-    if (controller_is_busy(controller)) {
+    if (controller_is_busy(controller) && incident_find_side_repair(g) == NULL) {
         set_number(incident_find(incidents, INCIDENT_PLANNED, g->name, NULL), "active_ms", wall_ms);
     }
     json_array_foreach(incidents, i, incident)

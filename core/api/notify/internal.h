@@ -69,6 +69,10 @@ json_t *incident_join(
 /* Returns the status's first problem with this code and subject, or NULL. NULL matches any subject.
  */
 const json_t *incident_find_problem(const json_t *status, const char *code, const char *subject);
+/* Returns the name of the server on which Baton repairs something other than a failed service, such
+ * as an added resource, or NULL. Such repairs may repeat for ever, so messages don't wait for them.
+ */
+const char *incident_find_side_repair(const struct group *g);
 
 /* ---- failure.c ---- */
 

@@ -151,13 +151,15 @@ static bool is_checked(
     const struct controller *controller, const json_t *status, const char *server)
 {
     const struct readiness *checks = controller_readiness(controller);
+    const char *repaired = incident_find_side_repair(controller_group(controller));
+    bool works_elsewhere = repaired != NULL && server[0] != '\0' && strcmp(repaired, server) != 0;
+    bool is_worked_on = controller_is_busy(controller) && !works_elsewhere;
     bool is_as_wanted = has_text(status, "serves", "yes") || json_bool_at(status, "stopped");
 
     if (checks != NULL && readiness_summary(checks).asked < readiness_count(checks)) {
         return false;
     }
-    return is_as_wanted && !controller_is_busy(controller) &&
-           find_impairment(status, server) == NULL &&
+    return is_as_wanted && !is_worked_on && find_impairment(status, server) == NULL &&
            incident_find_problem(status, "checking", NULL) == NULL &&
            incident_find_problem(status, "maintenance", server) == NULL;
 }
