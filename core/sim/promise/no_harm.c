@@ -128,7 +128,7 @@ static void check_reason(struct promise *p, const struct promise_step *step)
     bool is_ordered_away = (p->status.maintenance >> step->node & 1) != 0;
     bool is_ours = step->node == p->status.owner || (n->is_rescued && !is_ordered_away);
 
-    if (!serves || !is_ours || is_planned(move) || has_occurred(n->faulty, move->began_ms) ||
+    if (!serves || !is_ours || is_planned(move) || n->faulty.holds ||
         !has_only_instance(p, step->node, move->began_ms - STALE_MS)) {
         return;
     }
