@@ -144,6 +144,7 @@ static void apply_resource_fault(
     struct sim *sim, int node, struct sim_resource *resource, const struct sim_fault *fault)
 {
     bool was_up = resource->up, crashed = resource->crashed;
+    enum sim_manual_start manual = resource->manual;
 
     switch (fault->kind) {
     case SIM_CRASH_SERVICE:
@@ -210,6 +211,11 @@ static void apply_resource_fault(
         break;
     default:
         lifecycle_apply_fault(sim, node, resource, fault);
+    }
+    /* A manual start does not become Baton's when systemd restarts the unit, or stops it slowly. */
+    if (manual != SIM_MANUAL_NONE && !sim_is_resource_stopped(resource) &&
+        resource->manual == SIM_MANUAL_NONE) {
+        resource->manual = manual;
     }
 }
 
