@@ -201,6 +201,42 @@ static void suspect(struct group *g, int node, uint32_t check, const char *why)
     }
 }
 
+/* Returns true if the node's failed check is not a probe that still counts against it. */
+static bool is_probe_cured(const struct group *g, int node)
+{
+    const struct group_node *n = &g->node[node];
+    int probe = standing_find_probe(g, node);
+
+    if (probe < 0) {
+        return true;
+    }
+    const struct group_health *h = &n->health.probe[probe];
+
+    if (h->seen_ms <= n->standing.failed_ms) {
+        return false;
+    }
+    if (h->last == GROUP_OK) {
+        return h->status != GROUP_FAIL;
+    }
+    return node == g->owner && standing_is_tolerated(g, node, probe);
+}
+
+/* Returns true if a start has seen the probe pass on the node since its last periodic run. */
+static bool has_start_opened(const struct group *g, int node, int probe)
+{
+    const struct group_node *n = &g->node[node];
+
+    for (int i = 0; i < g->rules.n_resources; i++) {
+        const struct group_resource *r = &n->status.resource[i];
+
+        if ((g->rules.resource[i].probes >> probe & 1) != 0 && !g->rules.resource[i].address) {
+            return r->status.state == GROUP_RESOURCE_RUNNING &&
+                   r->history.verified_ms > n->health.probe[probe].seen_ms;
+        }
+    }
+    return false;
+}
+
 void standing_suspect(struct group *g, int node, const char *why)
 {
     const struct group_step_state *step = &g->operation.step;
@@ -214,7 +250,8 @@ void standing_suspect(struct group *g, int node, const char *why)
     }
     if (probe >= 0 || !is_in_operation || !has_start_failed) {
         suspect(g, node, hash_probe(g, probe), why);
-    } else if (standing_find_probe(g, node) >= 0) {
+    } else if (
+        !is_probe_cured(g, node) && !has_start_opened(g, node, standing_find_probe(g, node))) {
         suspect(g, node, g->node[node].standing.kept.check, why); /* It has not passed since. */
     } else {
         suspect(g, node, hash_resource(g, step->action), why);
@@ -311,26 +348,6 @@ void standing_begin_move(struct group *g, struct group_effects *fx)
     } else if (has_verdict_outlasted_repair(g)) {
         suspect(g, g->owner, 0, g->node[g->owner].health.why);
     }
-}
-
-/* Returns true if the node's failed check is not a probe that still counts against it. */
-static bool is_probe_cured(const struct group *g, int node)
-{
-    const struct group_node *n = &g->node[node];
-    int probe = standing_find_probe(g, node);
-
-    if (probe < 0) {
-        return true;
-    }
-    const struct group_health *h = &n->health.probe[probe];
-
-    if (h->seen_ms <= n->standing.failed_ms) {
-        return false;
-    }
-    if (h->last == GROUP_OK) {
-        return h->status != GROUP_FAIL;
-    }
-    return node == g->owner && standing_is_tolerated(g, node, probe);
 }
 
 void standing_handle_start(struct group *g, struct group_effects *fx, int node)
@@ -458,22 +475,6 @@ void standing_update(struct group *g, struct group_effects *fx)
     }
 }
 
-/* Returns true if a start has seen the probe pass on the owner since its last periodic run. */
-static bool has_start_opened(const struct group *g, int probe)
-{
-    const struct group_node *n = &g->node[g->owner];
-
-    for (int i = 0; i < g->rules.n_resources; i++) {
-        const struct group_resource *r = &n->status.resource[i];
-
-        if ((g->rules.resource[i].probes >> probe & 1) != 0 && !g->rules.resource[i].address) {
-            return r->status.state == GROUP_RESOURCE_RUNNING &&
-                   r->history.verified_ms > n->health.probe[probe].seen_ms;
-        }
-    }
-    return false;
-}
-
 /* Returns whether the owner accepts connections on a port; GROUP_UNSURE if no probe tests one. */
 static enum group_answer is_any_port_open(const struct group *g)
 {
@@ -483,7 +484,8 @@ static enum group_answer is_any_port_open(const struct group *g)
         const struct group_health *h = &g->node[g->owner].health.probe[i];
 
         if (g->rules.probe[i].own && g->rules.probe[i].response_timeout_ms > 0) {
-            if (h->last == GROUP_OK || h->value >= ERROR_REPLY || has_start_opened(g, i)) {
+            if (h->last == GROUP_OK || h->value >= ERROR_REPLY ||
+                has_start_opened(g, g->owner, i)) {
                 return GROUP_YES;
             }
             answer = GROUP_NO;
