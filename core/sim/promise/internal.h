@@ -37,6 +37,7 @@ struct promise_node {
     uint32_t outage_probes;  /* those of them that have failed while the client was not served */
     bool is_clear;           /* as baton-promises(7) defines it */
     bool is_spared;          /* it has been clear during its maintenance */
+    bool was_incomplete;     /* when Baton could last log in, a resource was down or starting */
     bool is_rescued, has_hung_watcher;
     bool is_unrepaired;      /* Baton's last start there has not made the service work */
     uint32_t uncured_probes; /* the probes that showed that, if the status did not */

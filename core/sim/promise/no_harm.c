@@ -83,6 +83,9 @@ static bool is_cut_off(const struct promise *p, const struct promise_step *step)
     if (has_occurred(n->rejects, now_ms - ANSWER_MS) && !has_probe(p, GROUP_ROLE_NONE, true)) {
         return true;
     }
+    if (step->kind == GROUP_STEP_FENCE && !n->reachable.holds && n->was_incomplete) {
+        return true;
+    }
     if (p->policy.rules.n_fences == 0 ||
         !has_occurred(n->silent, step->kind == GROUP_STEP_FENCE ? now_ms - ANSWER_MS : now_ms)) {
         return false;

@@ -250,6 +250,12 @@ static void update_node(struct promise *p, int node)
     if (has_lasted(p, n->reachable, ANSWER_MS)) {
         n->answered_ms = p->sim->now_ms;
     }
+    if (n->reachable.holds) {
+        const struct promise_step *step = &p->status.step;
+        bool is_started = step->id != 0 && step->kind == GROUP_STEP_START && step->node == node;
+
+        n->was_incomplete = n->can.shows_defect || n->can.has_job || is_started;
+    }
     n->has_hung_watcher = p->sim->node[node].watcher.hung_ms != 0;
     n->is_rescued &= n->can.has_instance;
     n->owes_message |= was_healthy;
