@@ -326,6 +326,14 @@ static void on_turn_granted(void *arg)
     run_probe(slot);
 }
 
+/* The answer to a later request replaces that of a step, so it must not come from a cache then. */
+static bool is_status_awaited(const struct group *g, int node)
+{
+    const struct group_step_state *step = &g->operation.step;
+
+    return g->operation.row != NULL && step->kind == GROUP_STEP_STATUS && step->node == node;
+}
+
 /* Starts the slot's probe or status check. */
 static void start_probe(struct schedule_slot *slot, bool periodic)
 {
@@ -334,7 +342,7 @@ static void start_probe(struct schedule_slot *slot, bool periodic)
                     (!periodic || g->node[slot->node].status.running == GROUP_UNSURE);
 
     slot->busy = slot->asked = true;
-    slot->periodic = periodic;
+    slot->periodic = periodic && !is_status_awaited(g, slot->node);
     slot->turn = (struct server_turn){
         .member = policy_get_member(slot->controller->policy, slot->node),
         .class = is_first ? SERVER_STEP : SERVER_CHECK,

@@ -62,14 +62,20 @@ lab_install_baton server02 || lab_broken "can't install Baton"
 { echo '[Service]'; sed -n '/^#User=root/,$s/^#//p' "$LAB_ROOT/tools/systemd/drop-in.conf"; } |
     lab_write server02 /etc/systemd/system/batond.service.d/root.conf
 lab_write server02 /etc/baton/baton.xml <<END
-<baton><group name="$LAB_GROUP">$resources<policy><set name="settle" value="1"/></policy>
+<baton><group name="$LAB_GROUP">$resources
+  <policy><set name="settle" value="1"/><set name="status_deadline" value="20"/></policy>
   <node name="server02" address="$(lab_address server02)"><local/></node>
 </group></baton>
 END
 lab_on server02 sh -ec 'systemctl daemon-reload; systemctl start batond'
 LAB_AT=server02
 require "a local batond adopts the agents" wait_for 60 lab_is_active server02
-lab_on server02 umount --lazy /srv/data
+# The file system goes between its own monitor action and that of nginx. The repair's status check is then so slow that
+# a periodic one overtakes it.
+before_monitor() { lab_on server02 sed -i "1a [ \"\$1\" != monitor ] || $2" "/usr/lib/ocf/resource.d/heartbeat/$1"; }
+before_monitor Filesystem 'findmnt /srv/data >/dev/null || sleep 3'
+before_monitor nginx '! mkdir /run/unmounted 2>/dev/null || umount --lazy /srv/data'
+kill_master server02
 check "... and repairs them" wait_for 90 lab_log_has 'restart in place done' || lab_log
 check "... with the mounts of the machine" is_mounted server02
 check "... so that nginx answers" wait_for 30 answers server02
