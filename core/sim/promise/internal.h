@@ -65,15 +65,16 @@ struct promise {
     struct period proven;    /* the same, without the help of a probe of the policy */
     struct period owed;      /* the service is down, and can be had */
     struct period all_silent, no_share, stopped;
-    int failed_node;    /* the owner whose fault has begun the last outage, or GROUP_NOBODY */
-    int64_t silence_ms; /* duration of the last time in which all servers were silent */
-    int64_t fault_ms;   /* when a fault has last begun or ended */
-    int64_t owner_ms;   /* when the owner has last changed */
-    int64_t clock_ms;   /* when a clock has last jumped */
-    int64_t busy_ms;    /* when Baton has last acted, or had to wait */
-    int64_t restart_ms; /* when it has last restarted the service in this outage, or 0 */
-    int64_t doubled_ms; /* the start timeout after the long starts of this outage, or 0 */
-    int64_t excused_ms; /* when a price has last explained the outage */
+    bool is_rolled_back; /* the pool's store was restored from a backup */
+    int failed_node;     /* the owner whose fault has begun the last outage, or GROUP_NOBODY */
+    int64_t silence_ms;  /* duration of the last time in which all servers were silent */
+    int64_t fault_ms;    /* when a fault has last begun or ended */
+    int64_t owner_ms;    /* when the owner has last changed */
+    int64_t clock_ms;    /* when a clock has last jumped */
+    int64_t busy_ms;     /* when Baton has last acted, or had to wait */
+    int64_t restart_ms;  /* when it has last restarted the service in this outage, or 0 */
+    int64_t doubled_ms;  /* the start timeout after the long starts of this outage, or 0 */
+    int64_t excused_ms;  /* when a price has last explained the outage */
     int64_t priced_ms[PROMISE_PRICES];
     struct {
         bool is_open;        /* the last message was not an all-clear */

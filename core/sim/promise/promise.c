@@ -140,6 +140,8 @@ void promise_note_trace(struct promise *p, const struct sim_trace *trace)
             p->node[trace->node].is_rescued = true;
         } else if (trace->fault->kind == SIM_JUMP_CLOCK) {
             p->clock_ms = p->sim->now_ms;
+        } else if (trace->fault->kind == SIM_ROLL_BACK_STORE) {
+            p->is_rolled_back = true;
         }
     }
 }

@@ -95,10 +95,10 @@ static void check_history(struct promise *p, const struct promise_report *report
 static void check_history_cause(struct promise *p, const struct promise_report *report)
 {
     bool has_shown = p->proven.since_ms - p->served.since_ms < p->notice_ms;
-    bool has_lost_record = p->status.owner == GROUP_NOBODY && p->owner_ms == p->running.since_ms;
+    bool has_lost_record = p->is_rolled_back && p->running.since_ms >= p->served.since_ms;
 
     p->shown.named |= report->named;
-    if (has_lost_record) { /* A store that was rolled back no longer names the active node. */
+    if (has_lost_record) { /* The controller came after the fault, and has only the backup. */
         p->failed_node = GROUP_NOBODY;
     }
     if (p->failed_node == GROUP_NOBODY || !has_shown || !is_outage(p, p->notice_ms)) {
