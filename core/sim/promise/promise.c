@@ -368,12 +368,26 @@ static void update_attempts(struct promise *p, int node)
     }
 }
 
+/* A start counts as failed only if the service stays for long enough to fail a check. */
+static void forget_unseen_failure(struct promise *p, int node)
+{
+    struct promise_node *n = &p->node[node];
+
+    if (n->failing.holds && !has_lasted(p, n->failing, p->notice_ms)) {
+        n->is_unrepaired = false;
+        n->failed_resource = -1;
+    }
+}
+
 static void begin_move(struct promise *p, const struct promise_move *move)
 {
     struct promise_node *n = &p->node[move->target];
 
     if (move->by_operator || move->kind == GROUP_MOVE_FAILBACK || move->kind == GROUP_MOVE_MANUAL) {
         p->failed_node = GROUP_NOBODY; /* The history may give the move as the cause. */
+    }
+    if (move->by_operator && move->from != GROUP_NOBODY) {
+        forget_unseen_failure(p, move->from);
     }
     if (move->by_operator) {
         return;
