@@ -264,6 +264,7 @@ const struct decision_row *situation_find_decision(
 
         lenient.server[now->owner].seen = lenient.server[now->owner].runs = true;
         lenient.server[now->owner].clear = false;
+        lenient.may_fence &= is_move_requested(now); /* No restart is due yet. */
         compute_facts(&lenient, facts);
     } else {
         compute_facts(now, facts);
