@@ -140,6 +140,23 @@ static uint32_t find_warming_probes(const struct group *g)
     return recheck_failed_probes(g);
 }
 
+/* Returns true if a probe has failed just now, on a node that the policy still calls healthy. The
+ * policy sees a result only after the event that has brought it. */
+static bool awaits_verdict(const struct group *g)
+{
+    const struct group_node_health *health = &g->node[g->operation.node].health;
+
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        bool has_just_failed =
+            health->probe[i].last == GROUP_FAIL && health->probe[i].seen_ms == g->now_ms;
+
+        if (has_just_failed && (g->operation.recheck.probes >> i & 1) != 0) {
+            return health->verdict == GROUP_YES;
+        }
+    }
+    return false;
+}
+
 bool recheck_advance(struct group *g, struct group_effects *fx)
 {
     const struct group_recheck *r = &g->operation.recheck;
@@ -148,7 +165,7 @@ bool recheck_advance(struct group *g, struct group_effects *fx)
     if (g->now_ms >= r->due_ms || !serving_is_seen(g, node)) {
         return true;
     }
-    if (r->awaits_status || r->awaited != 0) {
+    if (r->awaits_status || r->awaited != 0 || awaits_verdict(g)) {
         return false;
     }
     bool is_whole =
@@ -166,5 +183,8 @@ bool recheck_advance(struct group *g, struct group_effects *fx)
 
 int64_t recheck_next_wakeup_ms(const struct group *g)
 {
+    if (awaits_verdict(g)) {
+        return g->now_ms + 1;
+    }
     return earliest_future_ms(g, g->operation.recheck.due_ms, g->operation.recheck.repeat_ms);
 }
