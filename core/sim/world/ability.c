@@ -93,13 +93,6 @@ static bool is_worked_on(const struct sim *sim, int node, const struct sim_resou
     return report_shows_jobs(r) && (is_restarted || is_upgraded);
 }
 
-static bool has_port(const struct sim *sim, const struct sim_resource *r)
-{
-    int i = names_find(NAMES_OF(sim->inside->declaration, sim->inside->n_declarations), r->name);
-
-    return i >= 0 && sim->inside->declaration[i].port != 0;
-}
-
 /* True if a reload has added the resource, and it has never run. */
 static bool is_new(const struct sim *sim, const struct sim_resource *r)
 {
@@ -136,7 +129,7 @@ static void assess_state(const struct sim *sim, int node, int index, struct abil
     if (!is_service) {
         return;
     }
-    a->accepts |= r->up && !r->hung && !r->slow && (has_port(sim, r) || !moves);
+    a->accepts |= r->up && !r->hung && !r->slow && (ports_has_port(sim, r->name) || !moves);
     a->hangs |= r->hung || r->slow;
     a->up_ms = sim_max_ms(a->up_ms, r->up_since_ms);
     if (a->failed < 0 && (!r->up || sim_has_errors(r))) {

@@ -350,6 +350,8 @@ bool ports_is_service_broken(const struct sim *sim, int node, int port, bool *sl
 /* Returns the result of connecting to a service's port on a running node: END_ANSWERED, END_REFUSED
  * or END_NO_RESPONSE. With `connect_only`, a hung service also counts as answering. */
 enum event_end ports_connect(const struct sim *sim, int node, int port, bool connect_only);
+/* True if the resource has a port, as declared or as a well-known service. */
+bool ports_has_port(const struct sim *sim, const char *resource);
 /* Returns the service that listens on the port, or NULL. */
 const struct sim_resource *ports_find_listener(const struct sim *sim, int node, int port);
 

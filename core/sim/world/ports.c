@@ -1,4 +1,5 @@
 /* Maps a node's ports to its services, so that one stopped service does not affect the others. */
+#include "base/names.h"
 #include "internal.h"
 
 #include <string.h>
@@ -80,6 +81,19 @@ static bool is_known_port(const struct sim *sim, const char *resource, int port)
         }
     }
     return false;
+}
+
+bool ports_has_port(const struct sim *sim, const char *resource)
+{
+    const struct sim_inside *inside = sim->inside;
+    int declared = names_find(NAMES_OF(inside->declaration, inside->n_declarations), resource);
+
+    for (size_t i = 0; i < sizeof services / sizeof services[0]; i++) {
+        if (is_service_named(resource, services[i].name)) {
+            return true;
+        }
+    }
+    return declared >= 0 && inside->declaration[declared].port != 0;
 }
 
 /* True if one of the node's services, or one that the policy acts on, is known to use the port. */
