@@ -339,6 +339,20 @@ static void update_group(struct promise *p)
     period_set(p, &p->proven, is_outage_visible(p, false));
 }
 
+/* True if a probe of the node fails in this outage, other than one that a standby shares with all.
+ */
+static bool has_own_outage_probe(const struct promise *p, int node)
+{
+    for (uint32_t left = p->node[node].outage_probes; left != 0; left &= left - 1) {
+        int i = __builtin_ctz(left);
+
+        if (node == p->status.owner || p->policy.rules.probe[i].own || !fails_everywhere(p, i)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* An outage ends when the service has worked for a minute, and its required services work. */
 static void update_attempts(struct promise *p, int node)
 {
@@ -360,7 +374,7 @@ static void update_attempts(struct promise *p, int node)
 
     bool is_probed = is_owner ? !n->can.shows_defect : p->policy.rules.n_required > 0;
 
-    if ((is_owner && !n->can.has_defect) || (is_probed && n->outage_probes == 0)) {
+    if ((is_owner && !n->can.has_defect) || (is_probed && !has_own_outage_probe(p, node))) {
         n->is_unrepaired = false;
     }
     if (!is_owner && n->can.up_ms > n->failing.since_ms && n->outage_probes == 0) {
