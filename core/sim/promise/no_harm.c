@@ -77,7 +77,7 @@ static bool is_cut_off(const struct promise *p, const struct promise_step *step)
     const struct promise_node *n = &p->node[step->node];
     int64_t now_ms = p->sim->now_ms;
 
-    if (has_occurred(n->flaky, p->status.move.began_ms)) {
+    if (has_occurred(n->flaky, p->status.move.began_ms - STALE_MS)) {
         return true;
     }
     if (has_occurred(n->rejects, now_ms - ANSWER_MS) && !has_probe(p, GROUP_ROLE_NONE, true)) {
