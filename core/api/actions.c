@@ -4,6 +4,7 @@
 #include "api/datetime.h"
 #include "api/http/api.h"
 #include "api/pool/roster.h"
+#include "api/status/problem.h"
 #include "base/text.h"
 
 #include <stdio.h>
@@ -374,10 +375,30 @@ static void record_reload(const struct control_async *async)
     }
 }
 
+/* Returns a line for each group in which an edit waits for a move or restart. */
+static json_t *list_pending_changes(const struct control_setup *setup)
+{
+    json_t *lines = json_array();
+
+    for (int i = 0; i < setup->n_controllers; i++) {
+        const char *change = policy_pending_change(controller_policy(setup->controller[i]));
+        const char *name = controller_group(setup->controller[i])->name;
+
+        if (change[0] != '\0') {
+            json_array_append_new(
+                lines,
+                json_sprintf(
+                    "%s: " PROBLEM_PENDING_CAUSE " " PROBLEM_PENDING_ADVICE, name, change, name));
+        }
+    }
+    return lines;
+}
+
 static void send_reload_response(struct control_client *client, const char *warnings)
 {
     const char *api = api_listener_error(client->control->api);
     json_t *lines = control_json_lines(warnings);
+    json_t *pending = list_pending_changes(&client->control->setup);
 
     if (api[0] != '\0') {
         char *line = text_format_alloc("warning: <api> is not in effect: %s", api);
@@ -386,8 +407,11 @@ static void send_reload_response(struct control_client *client, const char *warn
         free(line);
     }
     control_send_ok(
-        client, json_array_size(lines) > 0 ? json_pack("{s:O}", "warnings", lines) : NULL);
+        client, json_pack(
+                    "{s:O*,s:O*}", "warnings", json_array_size(lines) > 0 ? lines : NULL, "pending",
+                    json_array_size(pending) > 0 ? pending : NULL));
     json_decref(lines);
+    json_decref(pending);
 }
 
 static void on_reload_done(void *arg, const struct baton_error *failed, const char *warnings)
@@ -415,7 +439,7 @@ void actions_reload(struct control_client *client, const struct command *command
     struct control_async *async;
 
     if (command->dry_run) {
-        control_dry_run_reload(client);
+        control_dry_run_reload(client, command->force);
         return;
     }
     async = control_begin_async(client);
@@ -425,5 +449,5 @@ void actions_reload(struct control_client *client, const struct command *command
     snprintf(
         client->control->removes, sizeof client->control->removes, "%s",
         command->removes != NULL ? command->removes : "");
-    setup->reload(setup->reload_arg, on_reload_done, async);
+    setup->reload(setup->reload_arg, command->force, on_reload_done, async);
 }

@@ -36,7 +36,7 @@ command_fn control_receive_alerts; /* parses the request body itself; see alert_
 command_fn control_token_add, control_token_remove, control_token_list;
 
 /* Respond with the dry run of a reload, and of a move or maintenance, or with its refusal. */
-void control_dry_run_reload(struct control_client *client);
+void control_dry_run_reload(struct control_client *client, bool force);
 void control_dry_run_command(
     struct control_client *client, struct controller *controller,
     const struct group_event *command);

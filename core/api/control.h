@@ -42,7 +42,7 @@ typedef void control_reloaded_fn(void *arg, const struct baton_error *failed, co
 struct control_dry_run {
     char group[GROUP_NAME_MAX]; /* "": the dry run of a reload */
     json_t *events;
-    bool is_command, all, html;
+    bool is_command, all, html, force;
     int64_t seed;
 };
 
@@ -59,7 +59,7 @@ struct control_setup {
     const struct roster *roster;          /* the controllers that share the groups, or NULL */
     /* Reloads the configuration and policies, like SIGHUP. Calls `done` exactly once, possibly
      * before it returns, and with an error if the daemon stops first. */
-    void (*reload)(void *arg, control_reloaded_fn *done, void *done_arg);
+    void (*reload)(void *arg, bool force, control_reloaded_fn *done, void *done_arg);
     /* Returns true if the last configuration reload skipped group number `index`. May be NULL. */
     bool (*reload_was_skipped)(void *arg, int index);
     /* Brings the availability in the journal up to date. May be NULL. */

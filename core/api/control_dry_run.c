@@ -26,11 +26,12 @@ static void start_dry_run(
     setup->dry_run(setup->reload_arg, &request, on_dry_run_done, control_begin_async(client));
 }
 
-void control_dry_run_reload(struct control_client *client)
+void control_dry_run_reload(struct control_client *client, bool force)
 {
     start_dry_run(
         client, "",
-        (struct control_dry_run){.events = json_pack("[s]", "reload"), .is_command = true});
+        (struct control_dry_run){
+            .events = json_pack("[s]", "reload"), .is_command = true, .force = force});
 }
 
 /* Returns a command in the words of `baton simulate`. */

@@ -151,6 +151,7 @@ function assembly.complete(spec, host)
     spec.has_own_restart = list.has_own_restart == true
     spec.needed = list.shared_requirements
     spec.custom = probe_list.find_custom(list)
+    spec.watches_service = probe_list.watches_service(list)
     spec.checks[#spec.checks + 1] = node_hooks.make_check(set)
     return list
 end

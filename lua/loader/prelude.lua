@@ -259,7 +259,7 @@ end
 
 local record_host = {} -- the C primitives of start_record.c
 for _, name in ipairs { "read_start_record", "write_start_record", "is_start_record_durable", "hash",
-    "digest", "note" } do
+    "digest", "note", "set_pending" } do
     record_host[name] = core[name]
 end
 
@@ -311,12 +311,17 @@ local function make_builtin_checks(spec)
     return checks
 end
 
+local function track_pending()
+    resources:get_start_record():track_pending()
+end
+
 -- Returns the node's report for the engine. Waits.
 local function check_node(index, node)
     local periodic = index == 2
     futility.track_outages(resources)
     housekeeping.share_power_state(resources, node)
     local status, why = node_report.fetch(resources, node, periodic)
+    track_pending()
     housekeeping.submit(resources, node, status, periodic)
     if not status then
         return nil, why
@@ -415,6 +420,7 @@ return {
     request = build_probe_request,
     probe = run_lua_probe,
     resource_status = check_node,
+    track_pending = track_pending,
     housekeeping = function(_, node) return housekeeping.run(resources, node) end,
     resource_start = make_step "start_in_order",
     resource_stop = make_step "stop",

@@ -11,7 +11,7 @@ local core -- the host's primitives
 
 local function get_probe_host(p, node)
     if p.via == "floating" then
-        return core.site.floating_host
+        return floating_ip.in_use[1].ip
     end
     return p.host or node.address
 end

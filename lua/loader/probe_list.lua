@@ -316,4 +316,16 @@ function probe_list.find_custom(list)
     return names
 end
 
+--- Returns true if a resource, requirement or probe could show that a service has died.
+---@param list ResourceList
+---@return boolean
+function probe_list.watches_service(list)
+    for _, p in pairs(list.probes) do
+        if is_custom[p] and not (p.role or p.host or p.warn_only) then
+            return true
+        end
+    end
+    return tables.find(list.judged, function(r) return not (r.address or r.disk) end) ~= nil
+end
+
 return probe_list

@@ -11,6 +11,9 @@ local EXTRA_PROBES_MAX = 4 -- most probes for the addresses after the first; eac
 
 local own = group.addresses
 
+--- The addresses that are probed. While an edit is pending, start_record.lua enters those that the active node has.
+floating_ip.in_use = own
+
 -- Formats a list of addresses and their state: "10.9.0.100, fd00::100 are up".
 local function format_address_states(list, state)
     if #list == 1 then

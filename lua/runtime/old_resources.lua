@@ -238,6 +238,41 @@ function Old:is_recorded(i)
     return find_first(self.entries, function(entry) return entry.index == i end) ~= nil
 end
 
+--- Returns what the next move or restart changes, or "".
+---@return string
+function Old:describe_change()
+    local changes = {}
+    for i, r in ipairs(self.list) do
+        if self:is_change_pending(i) then
+            table.insert(changes, ("%s %s is %s"):format(r.kind, r.name, self:is_recorded(i) and "changed" or "new"))
+        end
+    end
+    for _, entry in ipairs(self.entries) do
+        if not (entry.index or entry.ended) then
+            table.insert(changes, ("%s %s is removed"):format(entry.resource.kind, entry.resource.name))
+        end
+    end
+    if self.reordered then
+        table.insert(changes, "the order of the resources is changed")
+    end
+    return table.concat(changes, ", ")
+end
+
+--- Returns the recorded address that is in use for a configured one, or nil. Windows records only the field `ip`.
+---@param ip string
+---@param position integer  of the configured address among the group's addresses
+---@return Address?
+function Old:find_address(ip, position)
+    local in_use = {}
+    for _, entry in ipairs(self.entries) do
+        local r = entry.resource
+        if r.kind == "address" and is_in_use(entry) then
+            table.insert(in_use, { ip = r.name, cidr = r.start.address, interface = r.start.interface })
+        end
+    end
+    return find_first(in_use, function(other) return other.ip == ip end) or in_use[position] or in_use[1]
+end
+
 --- Returns the ports that only removed resources use. Such a resource may also run outside its unit.
 ---@return { slot: integer, port: integer }[]
 function Old:list_removed_ports()
@@ -357,7 +392,8 @@ function Old:expire_outdated(is_superseded)
         function(entry) return is_in_use(entry) and entry.status.state ~= "stopped" end)
     if remaining and has_processes(remaining.status) then
         if not self.epoch then
-            log(("%s keeps its previous configuration until the next move"):format(remaining.resource.name))
+            log(("%s keeps its previous configuration until the next move, or: baton restart %s")
+                :format(remaining.resource.name, group.name))
         end
         self.epoch = group.epoch
     end
@@ -446,13 +482,14 @@ end
 -- Start and stop ----------------------------------------------------------------------------------------------
 
 --- Before a start, replaces stopped resources of an earlier configuration with the current ones, unless the start is a
---- restart in place. Waits.
+--- repair. Waits.
 function Old:drop_outdated()
+    local _, _, is_ordered = self.list.host.operation_on(self.node)
     self.commands = self.commands + 1
     if self.is_proven then
         self.record:set_old_resources(self.node, nil)
-    elseif self.epoch ~= group.epoch or self.start_failed then
-        self:expire_outdated()
+    elseif self.epoch ~= group.epoch or self.start_failed or is_ordered then
+        self:expire_outdated(is_ordered)
     end
 end
 

@@ -304,12 +304,12 @@ function List:explain_unstartable_resource(node)
     return nil
 end
 
---- Returns true if an address was missing at the last status check, or takes effect only at the next move.
+--- Returns true if an address was missing at the last status check, or if the node gets one only at the next move.
 function List:lacks_address(node)
     local old = self:get_start_record().old[node]
     for i, r in ipairs(self) do
         if r.address then
-            local is_pending = old and old:is_change_pending(i)
+            local is_pending = old and old:is_change_pending(i) and not old:find_address(r.name, 1)
             if is_pending or self:get_state(node, i) == "stopped" then
                 return true
             end

@@ -25,6 +25,7 @@ function resource_steps.start(list, i, node, timeout)
     if record.old[node] then
         record.old[node]:drop_outdated()
     end
+    record:track_pending()
     record:await_durable()
     local seconds = timeout or resource.DEFAULT_TIMEOUT
     if list[i].address then

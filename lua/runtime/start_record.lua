@@ -6,6 +6,7 @@
 --- configured resources are recorded for all nodes before the first start, so that a move has nothing to write. A node
 --- whose recorded resources differ from the configured ones gets an OldResources until they are proven stopped.
 
+local floating_ip   = require "floating_ip"
 local old_resources = require "old_resources"
 local origin        = require "origin"
 local permit        = require "permit"
@@ -294,6 +295,31 @@ function Record:set_old_resources(node, old)
     self:save()
 end
 
+--- Tells the host which change waits for the active node's next move or restart. Until then, the probes go to the
+--- addresses that the node has.
+function Record:track_pending()
+    local old = self.old[group.active_node]
+    if not (old or self.had_old) then
+        return
+    end
+    self.had_old = old ~= nil
+    local first = floating_ip.in_use[1]
+    for i, configured in ipairs(group.addresses) do
+        floating_ip.in_use[i] = tables.merge(configured, old and old:find_address(configured.ip, i) or {})
+    end
+    local has_other_address = first and first.ip ~= floating_ip.in_use[1].ip
+    self.host.set_pending(old and old:describe_change() or "", has_other_address)
+    if has_other_address then -- A pass at one address says nothing about another.
+        for name in pairs(self.passed) do
+            if self.list.probes[name].via == "floating" then
+                self.passed[name] = nil
+            end
+        end
+        self.address_changed_at = now()
+        self:save()
+    end
+end
+
 --- Stores or removes the self-fencing lease of a node.
 ---@param node Node
 ---@param lease? Lease
@@ -354,7 +380,7 @@ function Record:is_result_current(node, name)
     if not self.is_restored then
         return true
     end
-    local loaded_for = now() - self.list.loaded_at
+    local loaded_for = now() - (self.address_changed_at or self.list.loaded_at)
     return node[name].seen_for + 0.0005 < loaded_for -- Half a millisecond covers rounding errors.
 end
 

@@ -1,7 +1,8 @@
 --- Repeats a probe of the service from the nodes when the controller gets no connection. A firewall or a broken
 --- route may hide a working service from the controller alone.
 
-local remote = require "remote"
+local floating_ip = require "floating_ip"
+local remote      = require "remote"
 
 local witness = {}
 
@@ -84,7 +85,7 @@ local function choose_host(list, p, node)
     local has_served_there = list.clients and list:has_ever_passed(list.clients)
     local checks_address = node.running == nil and has_served_there and not is_address_elsewhere(list, node)
     if p.via == "floating" or checks_address then
-        return group.addresses[1].ip
+        return floating_ip.in_use[1].ip
     end
     return node.address
 end

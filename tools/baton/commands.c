@@ -22,7 +22,8 @@ const struct command commands[] = {
     {"replace", "NODE [HOST]", 1, 2, command_replace,
      "replace a server by another, or by its new installation",
      "Like `baton add` and `baton remove`, in all groups of that server. The new one\n"
-     "gets the old one's priority. Without HOST, the server was reinstalled.\n",
+     "gets the old one's priority. Without HOST, the server was reinstalled.\n"
+     "If HOST is the same server at a new address, its services keep running.\n",
      "  baton replace server02 10.9.0.4\n"
      "  baton replace server02\n"},
     {"remove", "GROUP | [GROUP] NODE", 1, 2, command_remove,
@@ -33,7 +34,9 @@ const struct command commands[] = {
      "  baton remove server03\n"
      "  baton remove mail\n"},
     {"reload", "", 0, 0, command_reload,
-     "reload configuration and policies; an error changes nothing", NULL,
+     "reload configuration and policies; an error changes nothing",
+     "Refuses an edit after which Baton would miss a failure that it notices now.\n"
+     "Names each change that waits for a move or restart.\n",
      "  baton reload --dry-run\n  baton reload\n"},
     {"preflight", "[GROUP]", 0, 1, command_preflight,
      "check on every server that a failover would work",
@@ -89,7 +92,8 @@ const struct command commands[] = {
      "  baton stop mail --reason \"new file server\"\n"},
     {"start", "[GROUP]", 1, 1, command_start,
      "start a stopped service, if possible where it ran last", NULL, "  baton start mail\n"},
-    {"restart", "[GROUP]", 1, 1, command_restart, "restart the service on its active node", NULL,
+    {"restart", "[GROUP]", 1, 1, command_restart, "restart the service on its active node",
+     "Also applies the edits of resources that wait for the next move.\n",
      "  baton restart mail --reason \"new certificate\"\n"},
     {"pause", "[GROUP]", 1, 1, command_pause,
      "suspend all moves until `baton resume`; monitoring continues", NULL,

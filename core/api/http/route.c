@@ -63,7 +63,7 @@ static const struct route {
      "node until end wait dry_run " COMMON_KEYS},
     {POST, GROUP "/announce", OPERATOR, actions_announce, COMMON_KEYS},
     {POST, GROUP "/alerts", OPERATOR, control_receive_alerts, NULL},
-    {POST, "/v1/reload", OPERATOR, actions_reload, "reason by dry_run removes"},
+    {POST, "/v1/reload", OPERATOR, actions_reload, "reason by dry_run force removes"},
     /* The response has the commands of the resources, which an observer may not read. */
     {POST, "/v1/simulate", OPERATOR, control_simulate, "group events all html seed"},
     {GET, "/v1/tokens", LOCAL, control_token_list, ""},

@@ -257,6 +257,7 @@ static json_t *node_to_json(
             object, "paused_group", json_string(group_find_paused_neighbour(group, index)));
     }
     set_boolean(object, "clear", group_node_is_clear(node));
+    set_member(object, "boot_id", control_json_text(node->status.boot_id));
     set_boolean(object, "replaced", node->identity.stranger);
     for (i = 0; i < group->rules.n_probes; i++) {
         json_array_append_new(
@@ -416,6 +417,13 @@ static json_t *policy_to_json(const struct controller *controller)
     }
     if (controller_explain_refusal(controller, text, sizeof text)) {
         set_string(object, "refusal", text);
+    }
+    set_boolean(object, "watches_service", policy_definition(policy)->watches_service);
+    if (policy_definition(policy)->idle_setting != NULL) {
+        set_string(object, "idle_setting", policy_definition(policy)->idle_setting);
+    }
+    if (policy_pending_change(policy)[0] != '\0') {
+        set_string(object, "pending_change", policy_pending_change(policy));
     }
     set_integer(object, "memory", (int64_t)usage.memory);
     set_integer(object, "memory_max", (int64_t)usage.memory_max);

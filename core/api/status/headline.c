@@ -115,10 +115,12 @@ static void add_failback(const json_t *group, struct headline *headline)
 }
 
 /* Appends the problems that may be related to the worst one. A full share, an expired certificate
- * or a wrong clock may be its cause, and a service on the controller's machine its result. */
+ * or a wrong clock may be its cause, and a service on the controller's machine its result. Any
+ * headline means less if nothing watches a service. */
 static void add_circumstances(const json_t *problems, struct headline *headline)
 {
-    static const char *const codes[] = {"on-controller", "probe-warning", "certificate", "clock"};
+    static const char *const codes[] = {
+        "on-controller", "probe-warning", "certificate", "clock", "no-service"};
     const json_t *problem;
     size_t i;
 
@@ -128,7 +130,7 @@ static void add_circumstances(const json_t *problems, struct headline *headline)
             if (!member_equals(problem, "code", codes[k])) {
                 continue;
             }
-            if (i > 0) {
+            if (i > 0 || headline->level == HEADLINE_OK) {
                 APPEND(headline->text, "%s", get_string(problem, "cause"));
             }
             break;

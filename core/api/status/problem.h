@@ -6,6 +6,10 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+/* The texts of the problem "change-pending", for the change and for the group's name. */
+#define PROBLEM_PENDING_CAUSE  "An edit is pending until the next move or restart: %s."
+#define PROBLEM_PENDING_ADVICE "To apply it now, with a short outage: baton restart %s"
+
 /* Returns a new reference to all problems of `group`, a result of control_json_status, worst first:
  * [{"code","subject","item","severity","cause","advice",…}]. The first three identify a problem.
  * The list is derived from the other keys, unless the status has it already. */

@@ -15,6 +15,40 @@ static void find_policy_error(const json_t *group, json_t *problems)
     }
 }
 
+/* A group may move only an address on purpose. A <set> without effect suggests an accident. */
+static void find_unwatched_service(const json_t *group, json_t *problems)
+{
+    const json_t *policy = json_object_get(group, "policy");
+    struct problem problem = {.code = "no-service", .severity = PROBLEM_ADVICE};
+
+    if (!json_is_false(json_object_get(policy, "watches_service"))) {
+        return;
+    }
+    APPEND(problem.cause, "Nothing watches a service: if one dies, Baton does not notice.");
+    if (has_text(policy, "idle_setting")) {
+        problem.severity = PROBLEM_WARNING;
+        APPEND(problem.cause, "The setting %s has no effect.", get_string(policy, "idle_setting"));
+        APPEND(
+            problem.advice, "Add `extends` to %s, or remove the <set>; see baton-policy-guide(7).",
+            get_string(policy, "file"));
+    } else {
+        APPEND(problem.advice, "To watch one, add a <unit> or a <require> to the group.");
+    }
+    problem_add(problems, &problem);
+}
+
+static void find_pending_change(const json_t *group, json_t *problems)
+{
+    const char *change = get_string(json_object_get(group, "policy"), "pending_change");
+    struct problem problem = {.code = "change-pending", .planned = true};
+
+    if (change[0] != '\0') {
+        APPEND(problem.cause, PROBLEM_PENDING_CAUSE, change);
+        APPEND(problem.advice, PROBLEM_PENDING_ADVICE, get_string(group, "name"));
+        problem_add(problems, &problem);
+    }
+}
+
 /* ---- Servers ---- */
 
 /* Finds an active node whose probes pass but whose status check fails: a move could not confirm
@@ -303,6 +337,8 @@ void problem_find_risks(const json_t *group, json_t *problems)
         }
     }
     find_colocation(group, problems);
+    find_unwatched_service(group, problems);
+    find_pending_change(group, problems);
     find_dependent_units(group, problems); /* last, so that it takes no other's headline */
     find_missing_fence(group, problems);
 }

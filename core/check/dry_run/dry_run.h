@@ -36,6 +36,10 @@ const char *dry_run_event_name(int index);
 /* Plays the common failures on a healthy group. Returns a list of the schema Failure of
  * openapi.json, or NULL. The array `story`, unless NULL, receives the lines of all runs. */
 json_t *dry_run_failures(struct simulation *simulation, json_t *story, struct baton_error *error);
+/* Returns the names of the failures that Baton notices with `before`, but not with `after`, as a
+ * list. A failure that only one of the two groups can have does not count. Check `error`. */
+json_t *dry_run_list_unnoticed(
+    struct simulation *before, struct simulation *after, struct baton_error *error);
 /* Plays a scenario that has no past, unlike a dry run. Returns its report, or NULL. */
 json_t *dry_run_play_script(struct simulation *simulation, const char *text);
 /* Adds the result of one run to such a row and to `story`, and releases the run's `report`. */

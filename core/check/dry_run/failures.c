@@ -79,6 +79,18 @@ static const struct {
     {"controller dies", kill_controller, NULL},
 };
 
+static bool needs_service(json_t *(*make_events)(const struct site *))
+{
+    return make_events == kill_service || make_events == hang_service;
+}
+
+/* No policy can switch off the status checks, which notice a lost server. */
+static bool needs_probe(json_t *(*make_events)(const struct site *))
+{
+    return make_events != kill_server && make_events != split_network &&
+           make_events != kill_standby && make_events != kill_controller;
+}
+
 void dry_run_fill_row(json_t *row, json_t *report, json_t *story)
 {
     json_object_update(row, json_object_get(report, "outcome"));
@@ -100,14 +112,12 @@ json_t *dry_run_failures(struct simulation *simulation, json_t *story, struct ba
         json_t *row = json_pack(
             "{s:s,s:o*,s:s*}", "failure", failures[i].name, "events", events, "brief",
             failures[i].if_impossible);
-        bool needs_service =
-            failures[i].make_events == kill_service || failures[i].make_events == hang_service;
         struct baton_error problem = {0};
 
         json_array_append_new(rows, row);
         dry_run.events = events;
         report = events != NULL ? dry_run_play(&dry_run, &problem) : NULL;
-        if (problem.code == BATON_INVALID && needs_service) {
+        if (problem.code == BATON_INVALID && needs_service(failures[i].make_events)) {
             json_object_set_new(row, "brief", json_string("the group has no service"));
         } else if (problem.code != BATON_OK) {
             *error = problem;
@@ -117,4 +127,120 @@ json_t *dry_run_failures(struct simulation *simulation, json_t *story, struct ba
         dry_run_fill_row(row, report, story);
     }
     return rows;
+}
+
+/* ---- Failures that an edit hides ---- */
+
+struct edit {
+    struct dry_run before, after;
+    json_t *unnoticed;
+    struct baton_error *error;
+};
+
+/* Takes over `events`. Returns false if they are NULL, or if the group can't have them. */
+static bool play(
+    struct dry_run *dry_run, json_t *events, bool *is_unnoticed, struct baton_error *error)
+{
+    struct baton_error problem = {0};
+    json_t *report;
+
+    dry_run->events = events;
+    report = events != NULL ? dry_run_play(dry_run, &problem) : NULL;
+    if (problem.code != BATON_OK && problem.code != BATON_INVALID) {
+        *error = problem;
+    }
+    *is_unnoticed = json_bool_at(json_object_get(report, "outcome"), "unnoticed");
+    json_decref(report);
+    json_decref(events);
+    return report != NULL;
+}
+
+/* Takes over the three JSON values. */
+static void compare_failure(struct edit *edit, json_t *name, json_t *before, json_t *after)
+{
+    bool is_unnoticed, was_unnoticed;
+
+    if (play(&edit->after, after, &is_unnoticed, edit->error) && is_unnoticed &&
+        play(&edit->before, json_incref(before), &was_unnoticed, edit->error) && !was_unnoticed) {
+        json_array_append(edit->unnoticed, name);
+    }
+    json_decref(before);
+    json_decref(name);
+}
+
+/* Returns an object with the group's services, by their names in the simulator. The value is true
+ * for a required service, which Baton does not stop when it is removed. */
+static json_t *list_services(struct simulation *simulation, struct baton_error *error)
+{
+    json_t *services = json_object();
+    const struct policy_table *table;
+    struct policy *policy;
+
+    if (simulation_inspect_policy(simulation, &policy, error) != BATON_OK) {
+        return services;
+    }
+    table = policy_definition(policy);
+    for (int i = 0; i < group_count_judged(&table->rules); i++) {
+        const char *name = table->resource[i].sim_name;
+
+        if (sim_is_service_resource(name) && strchr(name, ':') != NULL) {
+            json_object_set_new(
+                services, strchr(name, ':') + 1, json_boolean(i >= table->rules.n_resources));
+        }
+    }
+    policy_free(policy);
+    return services;
+}
+
+/* Compares each service alone. Returns false if that is not enough, because the edit keeps no
+ * service, or may have given one another name. */
+static bool compare_services(struct edit *edit)
+{
+    json_t *before = list_services(edit->before.simulation, edit->error), *is_required;
+    json_t *after = list_services(edit->after.simulation, edit->error);
+    const char *name;
+    size_t kept = 0;
+    bool adds, is_enough;
+
+    json_object_foreach(before, name, is_required)
+    {
+        kept += json_object_get(after, name) != NULL;
+    }
+    adds = kept < json_object_size(after);
+    is_enough = kept > 0 && (!adds || kept == json_object_size(before));
+    json_object_foreach(before, name, is_required)
+    {
+        if (json_object_get(after, name) != NULL) {
+            json_t *old = hang_service(&edit->before.simulation->site);
+            json_t *new = hang_service(&edit->after.simulation->site);
+
+            json_array_append_new(old, json_string(name));
+            json_array_append_new(new, json_string(name));
+            compare_failure(edit, json_sprintf("service hangs (%s)", name), old, new);
+        } else if (is_enough && json_is_true(is_required)) {
+            json_array_append_new(edit->unnoticed, json_sprintf("service dies (%s)", name));
+        }
+    }
+    json_decref(before);
+    json_decref(after);
+    return is_enough;
+}
+
+json_t *dry_run_list_unnoticed(
+    struct simulation *before, struct simulation *after, struct baton_error *error)
+{
+    struct edit edit = {
+        {.simulation = before, .seed = 1}, {.simulation = after, .seed = 1}, json_array(), error};
+    bool has_compared_services = compare_services(&edit);
+
+    for (size_t i = 0; i < sizeof failures / sizeof failures[0]; i++) {
+        json_t *(*make_events)(const struct site *) = failures[i].make_events;
+
+        if (needs_probe(make_events) && !(needs_service(make_events) && has_compared_services)) {
+            compare_failure(
+                &edit, json_string(failures[i].name), make_events(&before->site),
+                make_events(&after->site));
+        }
+    }
+    return edit.unnoticed;
 }

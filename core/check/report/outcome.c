@@ -12,7 +12,7 @@ struct outcome {
     int n_outages;
     int64_t outage_ms;
     const char *successor; /* the first node that has taken over, or NULL */
-    bool has_acted, needs_person;
+    bool has_acted, needs_person, is_unnoticed;
     char brief[2 * GROUP_TEXT_MAX];
     struct text_buffer text;
 };
@@ -163,6 +163,15 @@ static bool explain_wait(const struct controller *controller, struct text_buffer
     return out->len > 0;
 }
 
+static bool seems_well(const struct controller *controller)
+{
+    const struct group *g = controller_group(controller);
+    struct controller_service service;
+
+    controller_assess_service(controller, &service);
+    return service.level == SERVICE_UP && g->node[service.node].health.ok != GROUP_NO;
+}
+
 static void describe_down(struct outcome *outcome)
 {
     const struct controller *controller = outcome->controller;
@@ -175,6 +184,7 @@ static void describe_down(struct outcome *outcome)
         outcome->needs_person = controller == NULL || !controller_is_busy(controller) ||
                                 controller_group(controller)->blocked != GROUP_BLOCKED_NONE;
     }
+    outcome->is_unnoticed = controller != NULL && seems_well(controller);
     len = strlen(why) - (why[strlen(why) - 1] == '.');
     snprintf(outcome->brief, sizeof outcome->brief, "%.*s", (int)len, why);
     text_append(
@@ -285,7 +295,8 @@ json_t *outcome_describe(struct run *run)
     text_replace_controls(text, "");
     text_replace_controls(outcome.brief, "");
     return json_pack(
-        "{s:s?,s:I,s:b,s:o,s:o}", "serves", outcome.serves, "outage_ms",
-        (json_int_t)outcome.outage_ms, "needs_person", outcome.needs_person, "brief",
-        text_to_json(outcome.brief), "text", text_to_json(text));
+        "{s:s?,s:I,s:b,s:o*,s:o,s:o}", "serves", outcome.serves, "outage_ms",
+        (json_int_t)outcome.outage_ms, "needs_person", outcome.needs_person, "unnoticed",
+        outcome.is_unnoticed ? json_true() : NULL, "brief", text_to_json(outcome.brief), "text",
+        text_to_json(text));
 }

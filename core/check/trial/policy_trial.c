@@ -96,6 +96,18 @@ static void note_restriction(struct policy_trial *out)
         json_sprintf("%s Baton only restarts the service in place, and raises an alarm", why));
 }
 
+static void check_watching(struct policy_trial *out)
+{
+    const struct policy_table *table = policy_definition(out->policy);
+
+    if (!table->watches_service) {
+        out->has_lost_base = table->idle_setting != NULL;
+        add_note(
+            out, policy_definition_line(out->policy),
+            json_string("nothing watches a service: if one dies, Baton does not notice"));
+    }
+}
+
 /* Notes the two usual ways to put a condition in the wrong place. */
 static void note_guard_scope(struct policy_trial *out)
 {
@@ -256,6 +268,7 @@ static bool play_failures(
     json_t *story = json_array();
 
     report_guards(setup, own, out);
+    check_watching(out);
     note_restriction(out);
     note_guard_scope(out);
     out->failures = dry_run_failures(setup->simulation, story, error);
@@ -463,6 +476,15 @@ enum baton_err policy_trial_error(const struct policy_trial *trial, struct baton
 {
     const struct policy *policy = trial->policy;
 
+    if (trial->has_lost_base) {
+        return baton_fail(
+            error, BATON_INVALID,
+            "%s:%d: nothing watches a service, and the setting %s has no effect. If this policy "
+            "takes the place of another, name that one in it, as in extends = "
+            "\"postfix-floating-ip\". Otherwise remove the <set>",
+            policy_file(policy), policy_definition_line(policy),
+            policy_definition(policy)->idle_setting);
+    }
     if (!trial->result.failed) {
         return BATON_OK;
     }

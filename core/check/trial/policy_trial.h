@@ -27,9 +27,10 @@ struct policy_trial {
     struct policy *policy; /* for inspection only (see lint.h); NULL if loading failed */
     int warnings;          /* number of lint, missing-hook and skipped-simulation warnings */
     int faults;
-    bool is_unwell;   /* the simulated group is not well even without a fault */
-    bool is_compared; /* with its base; a shipped policy is not */
-    bool stays_down;  /* after a failure from which the base policy recovers */
+    bool is_unwell;     /* the simulated group is not well even without a fault */
+    bool is_compared;   /* with its base; a shipped policy is not */
+    bool stays_down;    /* after a failure from which the base policy recovers */
+    bool has_lost_base; /* nothing watches a service, and a <set> has no effect */
     bool explored;
     struct explore_result result; /* has a failure of any part; the rest only if `explored` */
 };
@@ -42,7 +43,7 @@ enum baton_err policy_trial_run(
     const struct policy_trial_setup *setup, struct policy_trial *out, struct baton_error *error);
 void policy_trial_fini(struct policy_trial *trial);
 
-/* Returns BATON_OK if the policy passed its simulation, else BATON_INVALID and "file:line: why". */
+/* Returns BATON_OK if the policy passed its trial, else BATON_INVALID and "file:line: why". */
 enum baton_err policy_trial_error(const struct policy_trial *trial, struct baton_error *error);
 
 /* policy_trial_summarize writes a summary such as "412 runs in 2.1 s: all single faults …", of

@@ -389,6 +389,7 @@ static enum baton_err submit_command(
     event->u.operator.node = node;
     event->u.operator.by = by;
     event->u.operator.reason = reason;
+    event->u.operator.has_pending_change = policy_pending_change(c->policy)[0] != '\0';
     return confirm_result(
         c, event->u.operator.command, controller_handle_event(c, event, error), error);
 }
@@ -462,6 +463,7 @@ enum baton_err controller_reload_policy(
     if (policy != c->policy) {
         policy_free(c->policy);
         attach_policy(c, policy);
+        policy_update_pending(policy);
     }
     evaluate_init(c);
     schedule_start_probes(c);

@@ -133,7 +133,8 @@ struct group_event {
             int node;
             bool force; /* move to a node that is not healthy */
             const char *by, *reason;
-            int64_t until_wall_ms; /* MAINTENANCE: wall time of the automatic end; 0: none */
+            int64_t until_wall_ms;   /* MAINTENANCE: wall time of the automatic end; 0: none */
+            bool has_pending_change; /* RESTART: the owner runs an earlier configuration */
         } operator;
         struct {
             bool down;                         /* true: an alarm; false: an all-clear */

@@ -92,6 +92,9 @@ int64_t group_next_wakeup_ms(const struct group *group);
 /* Updates a node's connection endpoint and fencing token directory from the configuration. */
 void group_set_endpoint(struct group *group, int node, const struct site *site);
 
+/* Returns true if `boot` is the boot ID that the node had when it last answered. */
+bool group_is_last_boot(const struct group_node *node, const char *boot);
+
 /* Checks whether the policy may be reloaded. Returns BATON_REFUSED during an operation. */
 enum baton_err group_check_reload(const struct group *group, struct baton_error *error);
 

@@ -187,6 +187,7 @@ struct group_identity {
     uint32_t endpoint, token_directory; /* hashes of the endpoint and fencing token directory */
     bool has_token;                     /* the node has stored a fencing token */
     bool stranger;  /* new address or lost fencing token: the node may be another machine */
+    bool has_moved; /* the journal lacks the endpoint that a reload has given the node */
     bool forgetful; /* storing the fencing token failed: last choice as a target */
 };
 
@@ -406,6 +407,7 @@ struct group {
     enum group_wanted wanted;
     bool is_pause_imposed;            /* as in group_memory */
     char restart_why[GROUP_TEXT_MAX]; /* an operator's restart, for one event; "": none */
+    bool restarts_addresses;          /* that restart applies an edit, so it stops everything */
     int64_t pause_at_ms; /* the pause takes effect at this time, so that a running move can end */
     char wanted_why[GROUP_TEXT_MAX];
     enum group_blocked blocked;

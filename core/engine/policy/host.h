@@ -239,6 +239,7 @@ enum host_function {
     HOST_GENERIC,                  /* returns the list of built-in preflight checks */
     HOST_LOAD,                     /* runs the policy file, and returns the completed table */
     HOST_DEFAULT_HEALTH,           /* the default policy's health function */
+    HOST_TRACK_PENDING,            /* reports the pending change to start_record.c */
     HOST_FUNCTIONS,
 };
 
@@ -285,7 +286,8 @@ struct policy {
     int table_line;  /* line of the policy file that begins `policy { … }` */
     uint64_t digest; /* hash of all loaded source files */
     struct policy_start_record *start_record;
-    char *unsaved;     /* holds the kept values while there is no start record */
+    char pending[GROUP_TEXT_MAX]; /* see policy_pending_change */
+    char *unsaved;                /* holds the kept values while there is no start record */
     bool wrong_result; /* the last verdict or dry run has returned a value of the wrong type */
     int shutdown_node; /* with the next two: the last note of a shutdown, and when it was read */
     char shutdown_boot[GROUP_NAME_MAX];
@@ -587,6 +589,9 @@ void table_register_functions(lua_State *L);
 /* Reads the table that the policy file returned, from the top of the stack. [-0, +0] MAY_THROW */
 void table_read_policy(lua_State *L);
 void probes_read(lua_State *L, int index);
+
+/* Builds the requests of the probes of the floating address again. [-0, +0] MAY_THROW */
+void probes_rebuild_floating(lua_State *L);
 /* Returns the flag `trait` of the type of the probe at stack index `index`. [-0, +0] MAY_THROW */
 bool probes_type_has_flag(lua_State *L, int index, const char *trait);
 

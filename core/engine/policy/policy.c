@@ -95,16 +95,12 @@ static int core_secret_exists(lua_State *L)
     return 1;
 }
 
-/* Pushes a Lua table with the group's floating IP, its shared storage and its policy parameters. */
+/* Pushes a Lua table with the group's shared storage and its policy parameters. */
 static void push_site(lua_State *L)
 {
     const struct site *site = host_get_policy(L)->site;
 
     lua_newtable(L);
-    if (site->floating != NULL) {
-        lua_pushlstring(L, site->floating, strcspn(site->floating, "/"));
-        lua_setfield(L, -2, "floating_host");
-    }
     table_set_string(L, "share", site->share);
     table_set_string(L, "policy_file", host_get_policy(L)->file[1]);
     facts_push_elements(L, site->attribute, site->n_attributes);
@@ -157,6 +153,9 @@ static int core_warn(lua_State *L)
     const char *colon = strrchr(where, ':');
     struct host_warning *warning;
 
+    if (setting >= 0) {
+        policy->table.idle_setting = site->param[setting].name;
+    }
     if (policy->n_warnings == HOST_WARNINGS_MAX) {
         return 0;
     }
@@ -238,6 +237,7 @@ static void run_prelude(lua_State *L)
         [HOST_GENERIC] = "generic",
         [HOST_LOAD] = "load",
         [HOST_DEFAULT_HEALTH] = "default_health",
+        [HOST_TRACK_PENDING] = "track_pending",
     };
     struct policy *policy = host_get_policy(L);
 

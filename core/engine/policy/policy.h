@@ -122,6 +122,8 @@ struct policy_resource {
 
 struct policy_table {
     bool has_own_health, has_own_restart;   /* the policy has its own conditions for these */
+    bool watches_service;                   /* false: it sees only addresses, disks and servers */
+    const char *idle_setting;               /* the name of a <set> without effect, or NULL */
     const char *health_at, *remediation_at; /* where these keys are: "default.lua:34"; or NULL */
 
     struct policy_resource resource[GROUP_RESOURCES_MAX]; /* same order as rules.resource[] */
@@ -166,6 +168,11 @@ struct policy_start_record {
 /* Sets the saved start commands (borrowed), before any policy function runs. Without them the
  * policy knows only the configured resources, and a start does not wait for the journal. */
 void policy_bind_start_record(struct policy *policy, struct policy_start_record *record);
+
+/* Returns how the configured resources differ from those that the active node runs, or "". Each
+ * status check updates the text, and so does policy_update_pending. */
+const char *policy_pending_change(const struct policy *policy);
+void policy_update_pending(struct policy *policy);
 
 /* Returns the values of `group.kept` as a new JSON object. */
 json_t *policy_read_kept(const struct policy *policy);

@@ -86,8 +86,6 @@ static bool build_requests(lua_State *L, int index, int probe)
     struct policy *policy = host_get_policy(L);
     int n_nodes = policy->site->n_nodes;
 
-    policy->request =
-        memory_resize(policy->request, (size_t)((probe + 1) * n_nodes) * sizeof policy->request[0]);
     policy->blame_line = policy->probe_place[probe].line;
     for (int node = 0; node < n_nodes; node++) {
         struct world_request *request = &policy->request[probe * n_nodes + node];
@@ -115,7 +113,23 @@ static bool build_requests(lua_State *L, int index, int probe)
         luaL_ref(L, LUA_REGISTRYINDEX); /* likewise the table with the request's strings */
     }
     policy->blame_line = 0;
+    policy->table.probe[probe].request = policy->request[probe * n_nodes];
     return true;
+}
+
+void probes_rebuild_floating(lua_State *L)
+{
+    struct policy *policy = host_get_policy(L);
+
+    luaL_checkstack(L, 8, NULL);
+    policy->endpoint.port = 0;
+    for (int i = 0; i < policy->table.rules.n_probes; i++) {
+        if (policy->table.probe[i].floating) {
+            lua_rawgeti(L, LUA_REGISTRYINDEX, policy->probe_ref[i]);
+            build_requests(L, lua_gettop(L), i);
+            lua_pop(L, 1);
+        }
+    }
 }
 
 /* Returns true if the probe at `index` changes no Lua state. [-0, +0] MAY_THROW */
@@ -221,11 +235,10 @@ static void read_probe(lua_State *L, int index, const char *name, int probe)
             name);
     }
     policy->probe_place[probe] = limits_table_location(L, index);
+    policy->request = memory_resize(
+        policy->request, (size_t)((probe + 1) * policy->site->n_nodes) * sizeof policy->request[0]);
     into->scripted = !build_requests(L, index, probe);
     policy->pure_probes |= (uint32_t)is_stateless(L, index) << probe;
-    if (!into->scripted) {
-        into->request = policy->request[probe * policy->site->n_nodes];
-    }
     rules->response_timeout_ms = into->scripted ? 0 : into->request.response_timeout_ms;
     push_probe_type(L, index);
     into->warning_code = table_get_int(L, lua_gettop(L), "warning", 0, 0, 255);

@@ -61,6 +61,37 @@ static int is_start_record_durable(lua_State *L)
     return 1;
 }
 
+/* Implements set_pending(text, has_other_address). [-0, +0] MAY_THROW */
+static int set_pending(lua_State *L)
+{
+    struct policy *policy = host_get_policy(L);
+
+    text_copy(policy->pending, sizeof policy->pending, luaL_checkstring(L, 1));
+    text_repair_utf8(policy->pending);
+    if (lua_toboolean(L, 2)) {
+        probes_rebuild_floating(L);
+    }
+    return 0;
+}
+
+const char *policy_pending_change(const struct policy *policy)
+{
+    return policy->pending;
+}
+
+static int call_track_pending(lua_State *L)
+{
+    lua_rawgeti(L, LUA_REGISTRYINDEX, host_get_policy(L)->function_ref[HOST_TRACK_PENDING]);
+    lua_call(L, 0, 0);
+    return 0;
+}
+
+void policy_update_pending(struct policy *policy)
+{
+    limits_reset_budget(policy);
+    host_call_protected(policy, call_track_pending, NULL, NULL); /* A status check shows errors. */
+}
+
 /* Implements Lua's core.hash(text): pushes a non-negative hash of the text. [-0, +1] MAY_THROW */
 static int hash(lua_State *L)
 {
@@ -74,6 +105,7 @@ void start_record_register_functions(lua_State *L)
         {"read_start_record", read_start_record},
         {"write_start_record", write_start_record},
         {"is_start_record_durable", is_start_record_durable},
+        {"set_pending", set_pending},
         {"hash", hash},
         {NULL, NULL},
     };

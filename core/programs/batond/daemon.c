@@ -101,7 +101,7 @@ static void on_sighup(evutil_socket_t signal, short what, void *arg)
 {
     (void)signal;
     (void)what;
-    daemon_reload(arg, NULL, NULL);
+    daemon_reload(arg, false, NULL, NULL);
 }
 
 static void ping_watchdog(evutil_socket_t fd, short what, void *arg)

@@ -26,6 +26,7 @@
 struct dry_run_job {
     struct daemon *daemon;
     struct control_dry_run request;
+    const char *checked; /* not NULL: the job is part of a real reload; see reload_inspect */
     control_dry_run_fn *done;
     void *arg;
     pid_t pid; /* 0 while the journal is read */
@@ -60,8 +61,15 @@ static json_t *simulate(
         .html = request->html,
     };
 
+    if (job->checked != NULL) {
+        struct daemon_config *config;
+
+        return daemon_config_load(&daemon->setup, &config, error) == BATON_OK
+                   ? reload_inspect(daemon, config, job->checked, request->force)
+                   : NULL;
+    }
     if (request->group[0] == '\0') {
-        return reload_preview(daemon, &dry_run, error);
+        return reload_preview(daemon, &dry_run, request->force, error);
     }
     if (index < 0) {
         baton_fail(
@@ -183,7 +191,7 @@ void daemon_dry_run(
 
     /* The oldest gives way: its client has probably given up. */
     LL_COUNT(daemon->dry_runs, job, count);
-    if (count >= JOBS_MAX && daemon->dry_runs->pid > 0) {
+    if (count >= JOBS_MAX && daemon->dry_runs->pid > 0 && daemon->dry_runs->checked == NULL) {
         finish_job(daemon->dry_runs, NULL, &too_many);
         count--;
     }
@@ -195,6 +203,29 @@ void daemon_dry_run(
         finish_job(job, NULL, &too_many);
     } else {
         journal_query_history(daemon->journal, &query, on_steps_read, job);
+    }
+}
+
+void daemon_inspect_reload(
+    struct daemon *daemon, const char *checked, bool force, control_dry_run_fn *done, void *arg)
+{
+    struct dry_run_job *job = malloc(sizeof *job);
+
+    *job = (struct dry_run_job){
+        .daemon = daemon, .request.force = force, .checked = checked, .done = done, .arg = arg};
+    LL_APPEND(daemon->dry_runs, job);
+    on_steps_read(job, NULL, NULL);
+}
+
+void daemon_cancel_inspection(struct daemon *daemon)
+{
+    struct dry_run_job *job = daemon->dry_runs;
+
+    while (job != NULL && job->checked == NULL) {
+        job = job->next;
+    }
+    if (job != NULL) {
+        finish_job(job, NULL, &(struct baton_error){BATON_REFUSED, "batond is exiting"});
     }
 }
 

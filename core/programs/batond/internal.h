@@ -1,6 +1,7 @@
 /* Internal declarations of batond. daemon.c handles startup and shutdown, groups.c adds and removes
  * groups, pool_mode.c handles <controllers>, reload_trial.c checks a new configuration before
- * reload.c applies it, and reload_check.c finds the changes that a reload must refuse. */
+ * reload.c applies it, and reload_check.c and reload_inspect.c find the changes that a reload must
+ * refuse. */
 #ifndef BATON_PROGRAMS_BATOND_INTERNAL_H
 #define BATON_PROGRAMS_BATOND_INTERNAL_H
 
@@ -68,6 +69,7 @@ struct daemon {
     struct event *uptime_timer;
     struct reload_trial *trial;
     struct dry_run_job *dry_runs;
+    const json_t *machines; /* during a reload, "machines" of reload_inspect; otherwise NULL */
     int runner; /* connection to baton-runner, which runs hooks as another user; 0: none */
     char filter_error[160]; /* error of syscall_filter_load; empty on success */
 };
@@ -192,7 +194,7 @@ void reload_trial_free(struct reload_trial *trial);
 
 /* Checks the configuration in a child process, applies it if the check passes, and logs the result.
  * `arg` is the daemon; `done` may be NULL, see control.h. */
-void daemon_reload(void *arg, control_reloaded_fn *done, void *done_arg);
+void daemon_reload(void *arg, bool force, control_reloaded_fn *done, void *done_arg);
 
 /* Returns BATON_REFUSED while a move or another operation of any group is in progress. */
 enum baton_err reload_require_idle(const struct daemon *daemon, struct baton_error *error);
@@ -202,6 +204,12 @@ enum baton_err reload_require_idle(const struct daemon *daemon, struct baton_err
 /* Implements `dry_run` of control_setup. */
 void daemon_dry_run(
     void *arg, const struct control_dry_run *request, control_dry_run_fn *done, void *done_arg);
+/* Runs reload_inspect in a child process, and calls `done` as daemon_dry_run does. Borrows
+ * `checked` until then. */
+void daemon_inspect_reload(
+    struct daemon *daemon, const char *checked, bool force, control_dry_run_fn *done, void *arg);
+/* Ends that process, if there is one, and calls its `done` with an error. */
+void daemon_cancel_inspection(struct daemon *daemon);
 /* Ends the dry runs in progress. Call it after closing the journal. */
 void daemon_cancel_dry_runs(struct daemon *daemon);
 enum baton_err daemon_open_simulation(
@@ -209,7 +217,20 @@ enum baton_err daemon_open_simulation(
     struct baton_error *error);
 /* Returns what a reload would change, or NULL with its refusal. Blocks. */
 json_t *reload_preview(
-    struct daemon *daemon, const struct dry_run *dry_run, struct baton_error *error);
+    struct daemon *daemon, const struct dry_run *dry_run, bool force, struct baton_error *error);
+
+/* ---- reload_inspect.c ---- */
+
+/* Inspects the groups whose CHECK_DIGEST line is not in `checked`. Blocks. Returns an object with:
+ *
+ *   machines   for each new endpoint of a node, {"boot"} or {"error"}
+ *   refusal    the failures that would go unnoticed; missing if there are none, or with `force`
+ *   warning    why those could not be found; may be missing */
+json_t *reload_inspect(
+    struct daemon *daemon, struct daemon_config *config, const char *checked, bool force);
+
+/* Returns what reload_inspect has found at the node's new endpoint, or NULL. */
+const json_t *reload_find_machine(const json_t *machines, const struct config_node *node);
 
 /* ---- reload.c ---- */
 
@@ -233,6 +254,10 @@ const struct config_group *reload_find_group(const struct config *config, const 
 const struct config_node *reload_find_node(const struct config_group *group, const char *name);
 /* Returns true if the group has the same nodes, in the same order. */
 bool reload_keeps_nodes(const struct config_group *was, const struct config_group *wanted);
+/* Returns true if `now` is known to name the machine of `node`, whose configuration is `was`. */
+bool reload_keeps_machine(
+    const struct daemon *daemon, const struct group_node *node, const struct config_node *was,
+    const struct config_node *now);
 /* Returns BATON_REFUSED if `config` must not replace the configuration in use. */
 enum baton_err reload_check_changes(
     const struct daemon *daemon, const struct config *config, struct baton_error *error);

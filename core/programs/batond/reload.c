@@ -143,9 +143,10 @@ static enum baton_err prepare_group(
 /* Forgets the machines that the group loses: reload_check_changes has verified that they run no
  * service. The next machine under such a name is not expected to have their fencing token. */
 static void forget_machines(
-    struct controller *controller, const struct config_group *was,
+    const struct daemon_group *slot, const struct config_group *was,
     const struct config_group *wanted)
 {
+    struct controller *controller = slot->controller;
     const struct group *group = controller_group(controller);
 
     for (int i = 0; i < group->n_nodes; i++) {
@@ -153,7 +154,7 @@ static void forget_machines(
 
         if (now == NULL ||
             (!group->node[i].identity.stranger &&
-             config_node_endpoint_hash(&was->node[i]) != config_node_endpoint_hash(now))) {
+             !reload_keeps_machine(slot->daemon, &group->node[i], &was->node[i], now))) {
             controller_run_command(
                 controller, GROUP_CMD_CONFIRM_STOPPED, i, false, "the reload",
                 now == NULL ? "the node is removed"
@@ -182,8 +183,7 @@ static enum baton_err switch_policy(
     for (int i = 0; i < wanted->n_nodes; i++) {
         controller_set_endpoint(group->controller, i, update->loaded.site);
     }
-    forget_machines(
-        group->controller, reload_find_group(group->config->config, wanted->name), wanted);
+    forget_machines(group, reload_find_group(group->config->config, wanted->name), wanted);
     free(group->site);
     group->site = update->loaded.site;
     update->loaded = (struct daemon_policy){NULL, NULL};
@@ -232,7 +232,7 @@ static void detach_groups(struct daemon *daemon, const struct config *config)
             daemon_remove_group(daemon, i);
         } else if (!reload_keeps_nodes(was, wanted)) {
             release_log_nodes(daemon, was, wanted);
-            forget_machines(daemon->controller[i], was, wanted);
+            forget_machines(daemon->group[i], was, wanted);
             daemon_remove_group(daemon, i);
         }
     }

@@ -1,4 +1,6 @@
 /* Refuses a reload that needs a restart, or that could leave a service running unmonitored. */
+#include "base/text.h"
+#include "base/text_json.h"
 #include "programs/batond/internal.h"
 
 #include <stdlib.h>
@@ -69,38 +71,75 @@ bool reload_keeps_nodes(const struct config_group *was, const struct config_grou
     return is_same;
 }
 
+/* A cloned machine has the host key and the fencing token of its original, but not its boot ID. */
+bool reload_keeps_machine(
+    const struct daemon *daemon, const struct group_node *node, const struct config_node *was,
+    const struct config_node *now)
+{
+    return is_same_machine(was, now) ||
+           group_is_last_boot(
+               node, json_text_at(reload_find_machine(daemon->machines, now), "boot"));
+}
+
+/* `now` is NULL for a removed node. */
+static enum baton_err refuse_replacement(
+    const struct daemon *daemon, const struct config_group *wanted, const struct group_node *node,
+    const struct config_node *now, struct baton_error *error)
+{
+    const json_t *machine = now != NULL ? reload_find_machine(daemon->machines, now) : NULL;
+    const char *login_error = json_text_at(machine, "error");
+    struct text_buffer out = {error->text, sizeof error->text, 0};
+
+    error->code = BATON_REFUSED;
+    text_append(
+        &out, "%s:%d: %s ", wanted->file, now != NULL ? now->line : wanted->line, node->name);
+    if (now == NULL) {
+        text_append(&out, "was removed");
+    } else if (machine == NULL) {
+        text_append(&out, "now names another machine or transport");
+    } else if (login_error[0] == '\0') {
+        text_append(
+            &out, "now names another machine, or has rebooted: the host key or boot ID differs");
+    } else {
+        text_append(
+            &out,
+            "has a new address, where Baton can't log in: %s\nIf it is the same server, run: baton "
+            "replace %s %s\nIf %s now names another machine",
+            login_error, node->name, now->address, node->name);
+    }
+    text_append(&out, login_error[0] != '\0' ? ", the" : ". The");
+    if (node->status.running == GROUP_YES) {
+        text_append(
+            &out,
+            " service is running on the old machine and would keep running. Move the service away "
+            "first (baton failover %s), then reload",
+            wanted->name);
+    } else {
+        text_append(
+            &out,
+            " service may still run on the old machine. Once you know that it does not, run baton "
+            "confirm-stopped %s %s --reason \"how I know\", then reload",
+            wanted->name, node->name);
+    }
+    return BATON_REFUSED;
+}
+
 /* Refuses to remove a node, or to point it at another machine, unless the service is confirmed
  * stopped on the old one, where it would keep running unmonitored. */
 static enum baton_err check_replaced_nodes(
-    const struct config_group *wanted, const struct config_group *was, const struct group *group,
-    struct baton_error *error)
+    const struct daemon *daemon, const struct config_group *wanted, const struct config_group *was,
+    const struct group *group, struct baton_error *error)
 {
-    int i;
-
-    for (i = 0; i < group->n_nodes && !group->shadow; i++) {
+    for (int i = 0; i < group->n_nodes && !group->shadow; i++) {
         const struct group_node *node = &group->node[i];
         const struct config_node *now = reload_find_node(wanted, node->name);
-        const char *change = now != NULL ? "now names another machine or transport" : "was removed";
-        int line = now != NULL ? now->line : wanted->line;
+        /* An unrecognized machine at the old address does not block the change. */
+        bool is_safe = now != NULL && (node->identity.stranger ||
+                                       reload_keeps_machine(daemon, node, &was->node[i], now));
 
-        if (group_node_is_clear(node) ||
-            (now != NULL && (node->identity.stranger || is_same_machine(&was->node[i], now)))) {
-            continue; /* an unrecognized machine at the old address does not block the change */
+        if (!is_safe && !group_node_is_clear(node)) {
+            return refuse_replacement(daemon, wanted, node, now, error);
         }
-        if (node->status.running == GROUP_YES) {
-            return baton_fail(
-                error, BATON_REFUSED,
-                "%s:%d: %s %s, but the service is running on "
-                "the old machine and would keep running. Move the service away first (baton "
-                "failover %s), then reload",
-                wanted->file, line, node->name, change, group->name);
-        }
-        return baton_fail(
-            error, BATON_REFUSED,
-            "%s:%d: %s %s, and the service may still run on "
-            "the old machine. Switch that off, run baton confirm-stopped %s %s --reason \"how I "
-            "know\", then reload",
-            wanted->file, line, node->name, change, group->name, node->name);
     }
     return BATON_OK;
 }
@@ -215,7 +254,7 @@ static enum baton_err check_group(
             error, BATON_REFUSED, "the nodes of %s can't change: %s", was->name,
             controller_group(controller)->blocked_why);
     }
-    err = check_replaced_nodes(wanted, was, controller_group(controller), error);
+    err = check_replaced_nodes(daemon, wanted, was, controller_group(controller), error);
     return err != BATON_OK ? err : group_check_reload(controller_group(controller), error);
 }
 

@@ -174,17 +174,22 @@ static json_t *preview_group(
 }
 
 json_t *reload_preview(
-    struct daemon *daemon, const struct dry_run *dry_run, struct baton_error *error)
+    struct daemon *daemon, const struct dry_run *dry_run, bool force, struct baton_error *error)
 {
     char warnings[BATON_ERROR_TEXT_MAX * 4] = "";
     struct daemon_config *config = NULL;
-    json_t *groups = json_array();
+    json_t *groups = json_array(), *inspection, *refusal;
 
     if (reload_require_idle(daemon, error) != BATON_OK ||
         check_configuration(daemon->config->config->file, daemon->setup.node, "", error) !=
             BATON_OK ||
-        daemon_config_load(&daemon->setup, &config, error) != BATON_OK ||
-        reload_check_changes(daemon, config->config, error) != BATON_OK) {
+        daemon_config_load(&daemon->setup, &config, error) != BATON_OK) {
+        return NULL;
+    }
+    inspection = reload_inspect(daemon, config, "", force);
+    refusal = json_object_get(inspection, "refusal");
+    daemon->machines = json_object_get(inspection, "machines");
+    if (reload_check_changes(daemon, config->config, error) != BATON_OK) {
         return NULL;
     }
     /* If no group has changed, a reload gives those that are not well another try. */
@@ -204,7 +209,8 @@ json_t *reload_preview(
     if (pread(STDERR_FILENO, warnings, sizeof warnings - 1, 0) < 0) {
         warnings[0] = '\0';
     }
-    return error->code == BATON_OK
-               ? json_pack("{s:o,s:o}", "groups", groups, "warnings", control_json_lines(warnings))
-               : NULL;
+    return error->code == BATON_OK ? json_pack(
+                                         "{s:o,s:o,s:O*}", "groups", groups, "warnings",
+                                         control_json_lines(warnings), "refusal", refusal)
+                                   : NULL;
 }

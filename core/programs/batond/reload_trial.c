@@ -1,9 +1,11 @@
 /* Checks a new configuration before a reload: batond runs itself with --check in a child process
- * while the event loop continues. Only a configuration that passes is applied (reload.c).
+ * while the event loop continues. If a group has changed, a second child runs reload_inspect. Only
+ * a configuration that passes both is applied (reload.c).
  *
  * Reload requests that arrive during a check share one further check afterwards, because the files
  * may have changed since the child read them. */
 #include "base/text.h"
+#include "base/text_json.h"
 #include "live/exec/child.h"
 #include "live/util.h"
 #include "programs/batond/check.h"
@@ -39,6 +41,9 @@ struct reload_trial {
     struct trial_waiter *waiters,
         *next_waiters; /* reload requests that wait for this configuration check and the next */
     bool pending;      /* another reload was requested during the check */
+    bool force, next_force; /* a request for this check, or for the next, has --force */
+    char *checked;          /* the check's output, while reload_inspect runs; otherwise NULL */
+    char warnings[BATON_ERROR_TEXT_MAX * 4];
 };
 
 static void start_check(struct reload_trial *trial);
@@ -60,8 +65,7 @@ static void answer_requests(
 
 /* Logs and reports the result of a reload (`failed` is NULL on success), and starts the next check
  * if one was requested. */
-static void finish_reload(
-    struct reload_trial *trial, const struct baton_error *failed, const char *warnings)
+static void finish_reload(struct reload_trial *trial, const struct baton_error *failed)
 {
     struct daemon *daemon = trial->daemon;
 
@@ -72,9 +76,11 @@ static void finish_reload(
             daemon, WORLD_ALERT, NULL, "not reloaded, nothing has changed: %s", failed->text);
     }
     sd_notify(0, "READY=1");
-    answer_requests(&trial->waiters, failed, warnings);
+    answer_requests(&trial->waiters, failed, failed == NULL ? trial->warnings : "");
     trial->waiters = trial->next_waiters;
     trial->next_waiters = NULL;
+    trial->force = trial->next_force;
+    trial->next_force = false;
     if (trial->pending) {
         trial->pending = false;
         start_check(trial);
@@ -101,36 +107,72 @@ static void append_line(char *text, size_t size, const char *line)
     snprintf(text + used, size - used, "%s%s", used > 0 ? "\n" : "", line);
 }
 
+static void add_warning(struct reload_trial *trial, const char *line)
+{
+    daemon_log(trial->daemon, WORLD_WARNING, NULL, "%s", line);
+    append_line(trial->warnings, sizeof trial->warnings, line);
+}
+
 /* Splits the child's stderr into warnings and the error message. */
-static void parse_stderr(
-    struct reload_trial *trial, const char *output, char *warnings, size_t size,
-    struct baton_error *error)
+static void parse_stderr(struct reload_trial *trial, const char *output, struct baton_error *error)
 {
     char line[BATON_ERROR_TEXT_MAX];
 
-    error->text[0] = warnings[0] = '\0';
+    error->text[0] = trial->warnings[0] = '\0';
     while (read_line(&output, line, sizeof line)) {
         size_t skip =
             strncmp(line, TRIAL_PROGRAM, strlen(TRIAL_PROGRAM)) == 0 ? strlen(TRIAL_PROGRAM) : 0;
 
         if (strstr(line, TRIAL_WARNING) != NULL) {
-            daemon_log(trial->daemon, WORLD_WARNING, NULL, "%s", line);
-            append_line(warnings, size, line);
+            add_warning(trial, line);
         } else {
             append_line(error->text, sizeof error->text, line + skip);
         }
     }
 }
 
+static void on_inspected(void *arg, json_t *inspection, const struct baton_error *failed)
+{
+    struct reload_trial *trial = arg;
+    struct baton_error error = {0};
+
+    trial->daemon->machines = json_object_get(inspection, "machines");
+    if (failed != NULL) {
+        baton_fail(&error, failed->code, "can't inspect the edit: %s", failed->text);
+    } else if (json_object_get(inspection, "refusal") != NULL) {
+        baton_fail(&error, BATON_REFUSED, "%s", json_text_at(inspection, "refusal"));
+    } else if (reload_apply(trial->daemon, trial->checked, &error) == BATON_OK) {
+        error.code = BATON_OK;
+    }
+    if (json_object_get(inspection, "warning") != NULL) {
+        add_warning(trial, json_text_at(inspection, "warning"));
+    }
+    trial->daemon->machines = NULL;
+    json_decref(inspection);
+    free(trial->checked);
+    trial->checked = NULL;
+    finish_reload(trial, error.code != BATON_OK ? &error : NULL);
+}
+
+/* In a pool, a group of another member may have changed. */
+static bool may_change_group(const struct daemon *daemon, const char *checked)
+{
+    for (int i = 0; i < daemon->n_groups; i++) {
+        if (!check_has_digest(checked, controller_policy(daemon->controller[i]))) {
+            return true;
+        }
+    }
+    return daemon->shared != NULL;
+}
+
 static void on_check_exited(void *arg, const struct child_result *result)
 {
     struct reload_trial *trial = arg;
     struct baton_error error = {BATON_INVALID, ""};
-    char warnings[BATON_ERROR_TEXT_MAX * 4];
 
     trial->child = NULL;
     evtimer_del(trial->deadline);
-    parse_stderr(trial, result->err, warnings, sizeof warnings, &error);
+    parse_stderr(trial, result->err, &error);
     if (result->code != 0) {
         if (error.text[0] == '\0' || result->code < 0) {
             char how[200];
@@ -138,11 +180,14 @@ static void on_check_exited(void *arg, const struct child_result *result)
             child_format_exit(result, how, sizeof how);
             baton_fail(&error, BATON_IO, "the check of the new policies failed: %s", how);
         }
-        finish_reload(trial, &error, "");
-    } else if (reload_apply(trial->daemon, result->out, &error) != BATON_OK) {
-        finish_reload(trial, &error, "");
+        finish_reload(trial, &error);
+        return;
+    }
+    trial->checked = strdup(result->out);
+    if (may_change_group(trial->daemon, trial->checked)) {
+        daemon_inspect_reload(trial->daemon, trial->checked, trial->force, on_inspected, trial);
     } else {
-        finish_reload(trial, NULL, warnings);
+        on_inspected(trial, NULL, NULL);
     }
 }
 
@@ -158,7 +203,7 @@ static void on_check_timeout(evutil_socket_t fd, short what, void *arg)
     baton_fail(
         &error, BATON_TIMEOUT, "the check of the new policies timed out after %d s",
         TRIAL_TIMEOUT_S + TRIAL_GROUP_S * trial->daemon->config->config->n_groups);
-    finish_reload(trial, &error, "");
+    finish_reload(trial, &error);
 }
 
 /* ---- Starting a check ---- */
@@ -242,15 +287,15 @@ static void start_check(struct reload_trial *trial)
     /* Skip the check if the reload would be refused anyway; a running move also needs the CPU. */
     if (reload_require_idle(trial->daemon, &error) != BATON_OK ||
         spawn_check(trial, &error) != BATON_OK) {
-        finish_reload(trial, &error, "");
+        finish_reload(trial, &error);
     }
 }
 
-void daemon_reload(void *arg, control_reloaded_fn *done, void *done_arg)
+void daemon_reload(void *arg, bool force, control_reloaded_fn *done, void *done_arg)
 {
     struct reload_trial *trial = ((struct daemon *)arg)->trial;
-    struct trial_waiter **list = trial->child != NULL ? &trial->next_waiters : &trial->waiters,
-                        *waiter;
+    bool is_busy = trial->child != NULL || trial->checked != NULL;
+    struct trial_waiter **list = is_busy ? &trial->next_waiters : &trial->waiters, *waiter;
 
     if (done != NULL) {
         waiter = calloc(1, sizeof *waiter);
@@ -258,9 +303,11 @@ void daemon_reload(void *arg, control_reloaded_fn *done, void *done_arg)
         waiter->arg = done_arg;
         LL_APPEND(*list, waiter);
     }
-    if (trial->child != NULL) {
+    if (is_busy) {
         trial->pending = true;
+        trial->next_force = trial->next_force || force;
     } else {
+        trial->force = force;
         start_check(trial);
     }
 }
@@ -287,6 +334,8 @@ void reload_trial_free(struct reload_trial *trial)
     baton_fail(&error, BATON_REFUSED, "batond is exiting");
     answer_requests(&trial->waiters, &error, "");
     answer_requests(&trial->next_waiters, &error, "");
+    trial->pending = false;
+    daemon_cancel_inspection(trial->daemon);
     event_free(trial->deadline);
     children_free(trial->children, TRIAL_END_MS);
     free(trial);

@@ -37,6 +37,11 @@ static const json_t *get_node(const struct change *change, int group, const char
                : NULL;
 }
 
+const json_t *change_find_old_status(const struct change *change, int group)
+{
+    return get_node(change, group, change->old);
+}
+
 static bool fetch_status(struct change *change)
 {
     json_decref(change->status);
@@ -220,6 +225,10 @@ static void print_plan(const struct change *change)
         }
         if (change->removes_group) {
             fprintf(wizard->out, "  - remove the group %s from %s\n", group->name, group->file);
+        } else if (change->is_renumbered) {
+            fprintf(
+                wizard->out, "  - give %s its new address %s for %s in %s\n", change->old,
+                wizard->server->address, group->name, group->file);
         } else if (change->is_reinstalled) {
             fprintf(
                 wizard->out, "  - accept the %s of %s for %s\n",

@@ -3,6 +3,7 @@
  *
  *   change.c          the main sequence: the plan, the moves, the reload
  *   change_config.c   edits, writes and restores the files on this machine
+ *   change_address.c  recognizes a server at a new address
  *   change_join.c     prepares and checks the new server
  *   change_member.c   `baton add` of a server that is a member already
  *   change_leave.c    takes Baton's files and keys off the old servers
@@ -19,7 +20,8 @@ struct change {
     struct args daemon;   /* for requests to batond */
     const char *old;      /* the name of the server that goes, or NULL */
     bool removes_group;
-    bool is_reinstalled; /* the new server has the old one's address, and keeps its name */
+    bool is_reinstalled; /* the new server is the old one's machine, and keeps its name */
+    bool is_renumbered;  /* likewise, and only its address is new */
     int n_groups;
     const struct config_group **group; /* the groups concerned, as they are now */
     json_t *status;
@@ -40,6 +42,9 @@ struct change {
 const struct config_node *change_find_model(
     const struct change *change, const struct config_group *group);
 
+/* Returns the old server in batond's status, or NULL. */
+const json_t *change_find_old_status(const struct change *change, int group);
+
 /* Returns true if the old server runs that group's service. */
 bool change_runs_on_old(const struct change *change, int group);
 
@@ -56,6 +61,13 @@ bool change_write_config(struct change *change);
 /* Replaces the node's line in its known_hosts by `line`, which may be "". */
 bool change_write_host_key(struct change *change, const struct config_node *node, const char *line);
 bool change_restore_files(struct change *change);
+
+/* ---- change_address.c ---- */
+
+/* Returns a line for known_hosts if the machine at `new` presents a host key that the text
+ * `known_hosts` has for `old`; otherwise NULL. The caller frees it. */
+char *change_find_same_key(
+    const struct config_node *node, const char *known_hosts, const char *old, const char *new);
 
 /* ---- change_join.c ---- */
 

@@ -175,6 +175,9 @@ static bool edit_group(struct change *change, char **text, const struct config_g
     } else if (change->removes_group) {
         xml_edit_remove(text, find_group(*text, group));
         remove_secrets(change, text, group);
+    } else if (change->is_renumbered) {
+        xml_edit_set(
+            text, find_node(*text, group, change->old), "address", change->wizard.server->address);
     } else if (!change->is_reinstalled) {
         if (!edit_settings(change, text, group)) {
             return false;

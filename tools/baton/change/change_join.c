@@ -87,11 +87,41 @@ static bool check_account(struct change *change, const struct config_group *grou
         server->name, group->name, group->file);
 }
 
+/* Trusts the new server's host key if it is the one that the old server has at another address. */
+static bool trust_old_key(struct change *change, const struct config_node *model)
+{
+    struct wizard *wizard = &change->wizard;
+    const char *old = json_text_at(change_find_old_status(change, 0), "address");
+    char *known_hosts, *key = NULL;
+
+    if (old[0] == '\0' || strcmp(old, wizard->server->address) == 0 ||
+        model->ssh.known_hosts == NULL) {
+        return false;
+    }
+    known_hosts = new_read_file(wizard, model->ssh.known_hosts);
+    if (known_hosts != NULL) {
+        key = change_find_same_key(model, known_hosts, old, wizard->server->address);
+    }
+    wizard->server->has_known_key = key != NULL && new_add_known_host(wizard, key);
+    free(key);
+    free(known_hosts);
+    return wizard->server->has_known_key;
+}
+
+/* A clone has the host key of its original, but another boot ID. batond compares that again. */
+static bool has_old_boot(const struct change *change)
+{
+    const char *boot = json_text_at(change_find_old_status(change, 0), "boot_id");
+
+    return boot[0] == '\0' || new_has_property(change->wizard.server, "boot", boot);
+}
+
 bool change_inspect_server(struct change *change, const char *host)
 {
     struct wizard *wizard = &change->wizard;
     struct new_server *server = wizard->server;
     const struct config_node *model = change_find_model(change, change->group[0]);
+    bool has_old_key;
 
     if (model->transport == CONFIG_LOCAL || model->ssh.powershell) {
         return new_fail(
@@ -103,13 +133,15 @@ bool change_inspect_server(struct change *change, const char *host)
     if (!new_add_server(wizard, host != NULL ? host : model->address)) {
         return false;
     }
-    change->is_reinstalled =
-        change->old != NULL && (host == NULL || strcmp(server->address, model->address) == 0);
     wizard->on_windows = model->transport == CONFIG_WINRM;
     wizard->model = model;
+    has_old_key = trust_old_key(change, model);
     if (!new_connect_server(wizard, server)) {
         return false;
     }
+    change->is_renumbered = has_old_key && has_old_boot(change);
+    change->is_reinstalled = change->old != NULL && (change->is_renumbered || host == NULL ||
+                                                     strcmp(server->address, model->address) == 0);
     if (change->is_reinstalled) {
         text_copy(server->name, sizeof server->name, change->old);
     }
@@ -118,7 +150,9 @@ bool change_inspect_server(struct change *change, const char *host)
          * batond misses its fencing token. */
         json_object_set_new(
             change->staying, change->group[i]->name,
-            json_boolean(change->is_reinstalled && change_runs_on_old(change, i)));
+            json_boolean(
+                change->is_renumbered ||
+                (change->is_reinstalled && change_runs_on_old(change, i))));
         if (!check_is_new(change, change->group[i]) || !check_account(change, change->group[i]) ||
             !inspect_units(change, change->group[i])) {
             return false;
@@ -148,7 +182,9 @@ void change_print_joining(const struct change *change)
     {
         fprintf(out, "  - disable %s at boot on %s\n", json_string_value(unit), node->name);
     }
-    fprintf(out, "  - check %s, and undo these changes if a check fails\n", node->name);
+    if (!change->is_renumbered) {
+        fprintf(out, "  - check %s, and undo these changes if a check fails\n", node->name);
+    }
     json_array_foreach(change->running, i, unit)
     {
         fprintf(
@@ -248,9 +284,11 @@ bool change_prepare_server(struct change *change)
         const struct config_node *node = find_new_node(change, i);
         const char *group = change->group[i]->name;
 
-        ok = install_login(change, node) &&
-             new_expect_preflight(wizard, wizard->server, node->ssh.user, group) &&
-             check_group(change, group) && new_hold_signals(wizard);
+        ok = install_login(change, node);
+        if (ok && !change->is_renumbered) {
+            ok = new_expect_preflight(wizard, wizard->server, node->ssh.user, group) &&
+                 check_group(change, group) && new_hold_signals(wizard);
+        }
     }
     if (ok && !change->is_reinstalled) {
         ok = stop_units(change);

@@ -139,6 +139,10 @@ int what_if_simulate(const struct args *args, const char *file, char **words, in
 int what_if_command(const struct args *args, json_t *request);
 int what_if_reload(const struct args *args, json_t *request);
 
+/* For each node with an edited address at which its host key is the same, adds that address to its
+ * known_hosts, which batond can't write. After an error, batond's reload says what is missing. */
+void change_copy_host_keys(const struct args *args);
+
 void status_print_drill(FILE *out, const json_t *group);       /* drill.c */
 void status_print_maintenance(FILE *out, const json_t *group); /* maintenance.c */
 /* Formats a history row as "21:59:03  server01  Active -> Degraded …" (history.c). */

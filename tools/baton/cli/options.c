@@ -34,6 +34,7 @@ const struct option_row option_rows[] = {
     {"drill", "yes", FLAG(yes), "with --fence: accept the reset without being asked"},
     {"failover,failback,drill", "wait", FLAG(wait), "wait until it is done, and show each step"},
     {"failover", "force", FLAG(force), "accept an unhealthy target or a fence; needs --reason"},
+    {"reload", "force", FLAG(force), "accept that Baton would no longer notice a failure"},
     {"failover,failback,drill,resume,stop,start,restart", "reason", TEXT(reason, "TEXT"),
      "recorded in the history"},
     {"pause", "reason", TEXT(reason, "TEXT"), "why the group is paused; shown in baton status"},

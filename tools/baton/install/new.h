@@ -79,7 +79,8 @@ struct new_server {
     char interface[NEW_WORD_SIZE];      /* the one for the floating address */
     bool joins_nlb;                     /* it is not in the NLB cluster yet */
     bool runs, enabled, has_address, has_disk, stopped;
-    bool boot_changed; /* Autostart was changed. */
+    bool boot_changed;  /* Autostart was changed. */
+    bool has_known_key; /* Its host key is trusted already, from another address. */
 
     const char *account;     /* Linux: the user as whom batond will log in. */
     char *undo;              /* Linux: the script that undoes the changes so far, or NULL. */

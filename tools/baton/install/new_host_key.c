@@ -62,6 +62,9 @@ bool new_verify_host_key(struct wizard *wizard, struct new_server *server)
     bool seen = false;
     size_t i;
 
+    if (server->has_known_key) {
+        return true;
+    }
     for (i = 0; i < sizeof types / sizeof types[0] && !new_interrupted; i++) {
         if (!scan_host_key(wizard, server, types[i], &line, fingerprint)) {
             continue;

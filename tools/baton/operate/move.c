@@ -274,12 +274,16 @@ int command_announce(const struct args *args)
 int command_reload(const struct args *args)
 {
     int code;
-    json_t *request = move_build_request(args, "reload"), *answer, *warning;
+    json_t *request = move_build_request(args, "reload"), *answer, *line;
     size_t i;
 
+    if (args->force) {
+        json_object_set_new(request, "force", json_true());
+    }
     if (args->dry_run) {
         return what_if_reload(args, request);
     }
+    change_copy_host_keys(args);
     answer = client_request_with_timeout(args, request, RELOAD_MS, &code);
     if (answer == NULL) {
         return code;
@@ -287,11 +291,18 @@ int command_reload(const struct args *args)
     if (args->json) {
         print_json(answer);
     } else {
-        json_array_foreach(json_object_get(answer, "warnings"), i, warning)
+        json_array_foreach(json_object_get(answer, "warnings"), i, line)
         {
-            printf("%s\n", json_string_value(warning));
+            puts(json_string_value(line));
         }
-        printf("reloaded: the new configuration and policies are in use\n");
+        puts(
+            json_object_get(answer, "pending") != NULL
+                ? "reloaded, but a part of the configuration waits"
+                : "reloaded: the new configuration and policies are in use");
+        json_array_foreach(json_object_get(answer, "pending"), i, line)
+        {
+            puts(json_string_value(line));
+        }
     }
     json_decref(answer);
     return BATON_DONE;

@@ -317,6 +317,9 @@ static enum baton_err save_failing_scenario(
 
 static const char *format_verdict(const struct policy_trial *trial, char *text, size_t size)
 {
+    if (trial->has_lost_base) {
+        return "loads, but watches no service";
+    }
     if (trial->result.failed) {
         return "loads, but fails under simulated faults";
     }

@@ -26,7 +26,8 @@ static int show_report(
 {
     bool is_saved = save_part(args, args->out, json_object_get(report, "scenario")) &&
                     save_part(args, args->html, json_object_get(report, "html"));
-    bool has_failed = json_is_false(json_object_get(report, "passed"));
+    bool has_failed = json_is_false(json_object_get(report, "passed")) ||
+                      json_object_get(report, "refusal") != NULL;
 
     json_object_del(report, "html");
     if (is_saved && args->json) {
@@ -125,6 +126,10 @@ static void print_reload(const struct args *args, const json_t *answer)
     json_array_foreach(json_object_get(answer, "groups"), i, item)
     {
         print_reloaded_group(args, item);
+    }
+    if (json_object_get(answer, "refusal") != NULL) {
+        printf("A reload would be refused: %s\n", json_text_at(answer, "refusal"));
+        return;
     }
     printf(
         "A reload would succeed%s. Nothing was reloaded.\n", i == 0 ? ", and change no group" : "");

@@ -95,6 +95,12 @@ static int find_first_service(const struct group *g)
     return first;
 }
 
+/* Returns the first resource that an operator's restart stops. */
+static int find_first_ordered(const struct group *g)
+{
+    return g->restarts_addresses ? 0 : find_first_service(g) % g->rules.n_resources;
+}
+
 /* Returns the first resource that a repair restarts. If no resource is at fault, the policy wants
  * the whole service restarted, unless the cause has passed since the repair began. */
 static int find_restart_resource(const struct group *g)
@@ -253,8 +259,7 @@ void plan_build(struct group *g, const struct situation_facts *facts)
             plan_add_step(op, GROUP_STEP_GRANT, node, 0);
         }
         add_start_steps(
-            g, progress_is_ordered(g) ? find_first_service(g) % g->rules.n_resources
-                                      : find_broken_resource(g));
+            g, progress_is_ordered(g) ? find_first_ordered(g) : find_broken_resource(g));
         break;
     case DECISION_REPAIR:
         assert(g->repair.why != NULL);

@@ -302,6 +302,7 @@ enum baton_err commands_execute(
     case GROUP_CMD_START:
         return wanted_start(g, fx, why, error);
     case GROUP_CMD_RESTART:
+        g->restarts_addresses = ev->u.operator.has_pending_change;
         return wanted_restart(g, why, error);
     case GROUP_CMD_RESUME:
         return wanted_resume(g, fx, why, error);

@@ -355,6 +355,16 @@ static uint32_t hash_boot(const char *boot)
     return boot[0] == '\0' ? 0 : (uint32_t)(text_hash(TEXT_HASH, boot) % UINT32_MAX) + 1;
 }
 
+bool group_is_last_boot(const struct group_node *node, const char *boot)
+{
+    uint32_t last = node->status.known_boot;
+
+    if (last == 0 && node->status.belief == GROUP_MAY_RUN) { /* batond has restarted since. */
+        last = node->status.belief_scope;
+    }
+    return last != 0 && last == hash_boot(boot);
+}
+
 void belief_apply_stop(
     struct group *g, struct group_effects *fx, int node, enum evidence evidence, const char *why)
 {

@@ -34,8 +34,14 @@ uint64_t group_parse_fencing_token(const char *name)
 
 void group_set_endpoint(struct group *group, int node, const struct site *site)
 {
-    group->node[node].identity.endpoint = site->node[node].endpoint_hash;
-    group->node[node].identity.token_directory = site->token_directory[node];
+    struct group_identity *identity = &group->node[node].identity;
+
+    if (identity->has_token && identity->endpoint != site->node[node].endpoint_hash) {
+        identity->has_moved = true;
+        fencing_token_invalidate(group, node);
+    }
+    identity->endpoint = site->node[node].endpoint_hash;
+    identity->token_directory = site->token_directory[node];
 }
 
 /* Restores a node's fencing token state. A node with a new endpoint must present its token. If only
@@ -93,7 +99,7 @@ static void verify_identity(
     bool has_lost_token = is_known && answered && epoch == 0;
     bool is_new_stranger = n->identity.stranger && !g->token_asked[node];
 
-    if (answered && epoch > 0 && !is_known) {
+    if (answered && epoch > 0 && (!is_known || n->identity.has_moved)) {
         struct group_record *note = effects_add_note(
             g, fx, node, GROUP_NOTE_HAS_TOKEN, "the node now stores a fencing token");
 
@@ -110,6 +116,7 @@ static void verify_identity(
                 "the original machine, identified by its fencing token, answers again");
         }
         n->identity.has_token = true;
+        n->identity.has_moved = false;
     } else if (has_lost_token || is_new_stranger) {
         mark_replaced(g, fx, node);
     }

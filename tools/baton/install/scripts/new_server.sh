@@ -347,6 +347,7 @@ print_server_facts() {
         exit 1
     fi
     echo "name $(uname -n | cut -d. -f1)"
+    echo "boot $(cat /proc/sys/kernel/random/boot_id)"
     systemd-detect-virt --quiet --container || systemd-detect-virt --vm | sed '/^none$/d; s/^/hypervisor /'
     findmnt -rn -o TARGET -t nfs,nfs4,cifs,smb3,ceph,fuse.glusterfs,gfs2,ocfs2 | sed 's/^/mount /'
     list_candidate_disks 2>/dev/null
