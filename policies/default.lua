@@ -22,6 +22,7 @@ return policy {
         gateway    = probe.gateway {},                                                 -- the node reaches the gateway
         uplink     = probe.uplink {},                                                  -- so does the controller
         alive      = probe.heartbeat { every = set.heartbeat },                        -- the active node answers pings
+        carrier    = probe.carrier {},                                                 -- the address's link is up
         announced  = probe.announce {},                                                -- nobody else has the address
         clients    = probe.clients {},                                                 -- the service answers there
         monitoring = set.alerts == "observe" and probe.alert {},                       -- no alarm from outside

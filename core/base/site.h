@@ -34,7 +34,7 @@ struct site_origin {
 
 struct site_floating_ip {
     const char *ip;        /* IP address with prefix length */
-    const char *interface; /* network interface on the nodes, or NULL */
+    const char *interface; /* network interface on the nodes, or NULL if none is configured */
     int line;              /* line in the configuration file; 0: unknown */
 };
 

@@ -133,14 +133,6 @@ static void check_floating_addresses(const struct config_group *group, struct re
                 "group \"%s\": <address> has %sno ip: add it", name,
                 address->interface != NULL ? "an interface but " : "");
         }
-        if ((address->interface == NULL) != (group->interface == NULL) && report->count == 0) {
-            report_add_error(
-                report, BATON_INVALID, group->file,
-                address->interface == NULL ? address->line : group->address[0].line,
-                "group \"%s\": this <address> has no interface, but another one has: add "
-                "interface=",
-                name);
-        }
         if (first != NULL && first != address) {
             report_add_error(
                 report, BATON_INVALID, group->file, address->line,

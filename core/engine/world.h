@@ -219,8 +219,9 @@ struct world_request {
         } exec;
         struct {
             enum world_address_op op;
-            const char *node, *interface, *address; /* address in CIDR form: "10.0.0.9/24" */
-            const char *label; /* interface label for the address ("eth0:mail"), or NULL */
+            const char *node, *address; /* address in CIDR form: "10.0.0.9/24" */
+            const char *interface;      /* "": the node finds it by the address's subnet */
+            const char *label;          /* interface label for the address ("eth0:mail"), or NULL */
         } address;
         struct {
             const char *event;
@@ -327,7 +328,7 @@ struct world_result {
     bool invented;    /* the simulator does not know the command or URL, and made the result up */
     bool shadowed;    /* shadow mode skipped the request (WORLD_UNKNOWN); `detail` describes it */
     bool refused;     /* the host is up, but nothing listens on the TCP port */
-    bool unreachable; /* a connection has failed with an ICMP error, as some firewalls send */
+    bool unreachable; /* no route, or an ICMP error, as some firewalls send */
     int64_t value;    /* an etcd revision */
     const struct kv_answer *answer;           /* STORE */
     struct world_fencing_token fencing_token; /* FENCING_TOKEN */

@@ -21,11 +21,12 @@ function findings.list_accepted()
     return list
 end
 
---- Returns true if the setting lists the finding.
+--- Returns true if the setting lists the finding, or a directory above it.
 ---@param finding string
 ---@return boolean
 function findings.is_accepted(finding)
-    return tables.contains(findings.list_accepted(), finding)
+    local function covers(accepted) return (finding .. "/"):sub(1, #accepted + 1) == accepted .. "/" end
+    return tables.find(findings.list_accepted(), covers) ~= nil
 end
 
 --- Returns the advice of a check, followed by how to accept its findings instead.

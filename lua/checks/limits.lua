@@ -119,6 +119,7 @@ local function check_fail2ban(node, found, filter_text, victims)
         return nil
     end
     local result = remote.query_server(node, { command = remote.shell(READ_JAILS, filter_text), timeout = 30 })
+    found.jail_error = not result.ok and remote.format_error(result) or found.jail_error
     for jail, ignored in result.out:gmatch "jail (%S+)([^\n]*)" do
         if limits.is_in_networks(found.client, ignored) == false then
             return ("fail2ban's jail %s bans %s"):format(jail, victims),
@@ -167,6 +168,8 @@ local function make_mail_check(smtp_per_second, has_mailbox_probe, recipient_pro
             end
             if problem then
                 return false, problem, advice
+            elseif found.jail_error or not found.client then
+                return true, "not checked: " .. (found.jail_error or "the node does not know the controller's address")
             end
             return true, "neither Postfix nor fail2ban blocks the probes"
         end,

@@ -45,7 +45,7 @@ end
 local function check_recipient(prefix, options, node)
     local recipient = mail_address.complete(options.recipient or find_recipient(prefix), node.address)
     if not recipient then
-        return true, "not tried: name a mailbox in the setting recipient"
+        return true, "not checked: name a mailbox in the setting recipient"
     end
     local result = mail { proto = "smtp", host = node.address, port = options.port, recipient = recipient,
         timeout = 5, response_timeout = 30 }
@@ -54,11 +54,11 @@ local function check_recipient(prefix, options, node)
     if result.failed and (result.code or 0) >= 400 then
         return false, ("%s: %s"):format(recipient, result.detail), advice
     elseif not result.ok then -- A cold standby does not answer. If another node does not, its SMTP probe fails.
-        return true, "not tried: " .. result.detail
+        return true, "not checked: " .. result.detail
     elseif is_unknown_recipient(result.out) then
         return false, ("%s is refused: %s"):format(recipient, result.out), advice
     elseif result.out:find "^[45]" then
-        return true, ("%s is not confirmed, since the controller may not send: %s"):format(recipient, result.out)
+        return true, ("not checked: the controller may not send to %s: %s"):format(recipient, result.out)
     end
     return true, recipient .. " is accepted"
 end

@@ -8,6 +8,8 @@ local autostart      = require "autostart"
 local comparison     = require "comparison"
 local cross_platform = require "cross_platform"
 local dependents     = require "dependents"
+local findings       = require "findings"
+local floating_ip    = require "floating_ip"
 local limits         = require "limits"
 local remote         = require "remote"
 local resource       = require "resource"
@@ -250,7 +252,9 @@ local delegations = {
     run = function()
         local result = remote.query_server(group.nodes[1],
             { command = remote.shell('findmnt -n -o FSTYPE -T "$1/."', group.share), timeout = 20 })
-        if not result.out:find "nfs4" then
+        if not result.ok then
+            return true, "not checked: " .. remote.format_error(result)
+        elseif not result.out:find "nfs4" then
             return true, "the share is not on NFS 4"
         end
         return true, "NFS 4: a dead server's delegations can block the standby for 90 s. On "
@@ -341,7 +345,8 @@ local function find_source_problem(node, floating, listing)
     for _, other in ipairs(listing) do
         local ip = other.ip
         local are_networks = length < 32 and other.length < 32
-        local overlaps = other.interface == floating.interface and are_networks
+        local is_beside = other.interface == (floating.interface or other.interface)
+        local overlaps = is_beside and are_networks
             and have_same_prefix(number, other.number, math.min(length, other.length))
         if ip == floating.ip then
             is_first = overlaps and not other.is_secondary
@@ -378,35 +383,79 @@ local source = {
     end,
 }
 
--- Exits with 3 if the interface $1 is missing, with 5 if its link is down, and with 4 if the IP version $2 is 6 and
--- IPv6 is disabled on $1.
-local CAN_TAKE = [[
-link=$(ip link show dev "$1" 2>/dev/null) || exit 3
-case $link in *LOWER_UP*) ;; *) exit 5 ;; esac
-case $2 in 6) [ "$(cat "/proc/sys/net/ipv6/conf/$1/disable_ipv6" 2>/dev/null)" = 0 ] || exit 4 ;; esac]]
+-- Exits with 3 if IPv6 is disabled on the interface $1.
+local HAS_IPV6 = '[ "$(cat "/proc/sys/net/ipv6/conf/$1/disable_ipv6" 2>/dev/null)" = 0 ] || exit 3'
+
+local function check_interface(node, one)
+    local result = address { op = "present", node = node, address = one.cidr, interface = one.interface or "",
+        timeout = 20, per_server = true }
+    local down = result.out:match "^no link (%S+)"
+    if result.unknown then
+        return remote.to_unknown(result)
+    elseif down then
+        return false, ("the link of %s is down"):format(down),
+            ("on %s: ip link set %s up, and check the cable"):format(node.name, down)
+    elseif result.out:find "^no interface" and one.interface then
+        return false, ("there is no interface %s for %s"):format(one.interface, one.ip),
+            ("on %s: ip link; correct interface= of <address>"):format(node.name)
+    elseif result.out:find "^no interface" then
+        return false, "no interface is in the subnet of " .. one.ip,
+            ("on %s: ip address; give the server an address there, or <address> an interface="):format(node.name)
+    elseif not (one.interface and one.ip:find ":") then
+        return true
+    end
+    result = remote.query_server(node, { command = { "sh", "-c", HAS_IPV6, "sh", one.interface }, timeout = 20 })
+    local ok, detail = remote.to_yes_no(result, NO,
+        { no = ("IPv6 is off on %s, the interface for %s"):format(one.interface, one.ip) })
+    return ok, detail, ("on %s: sysctl net/ipv6/conf/%s/disable_ipv6=0"):format(node.name, one.interface)
+end
 
 -- The preflight check that a server can add each floating address; otherwise the service can't start there.
 local can_take = {
     name = "all-addresses", title = "the server can take each of the clients' addresses",
     run = function(node)
         for _, one in ipairs(group.addresses) do
-            local ip_version = one.ip:find ":" and 6 or 4
-            local result = remote.query_server(node,
-                { command = { "sh", "-c", CAN_TAKE, "sh", one.interface, ip_version }, timeout = 20 })
-            if result.failed and result.code == 3 then
-                return false, ("there is no interface %s for %s"):format(one.interface, one.ip),
-                    ("on %s: ip link; correct interface= of <address>"):format(node.name)
-            elseif result.failed and result.code == 5 then
-                return false, ("the link of %s is down"):format(one.interface),
-                    ("on %s: ip link set %s up, and check the cable"):format(node.name, one.interface)
-            elseif result.failed and result.code == 4 then
-                return false, ("IPv6 is off on %s, the interface for %s"):format(one.interface, one.ip),
-                    ("on %s: sysctl net/ipv6/conf/%s/disable_ipv6=0"):format(node.name, one.interface)
-            elseif not result.ok then
-                return remote.to_unknown(result)
+            local ok, detail, advice = check_interface(node, one)
+            if not ok then
+                return ok, detail, advice
             end
         end
         return true, #group.addresses == 1 and group.addresses[1].ip or ("all %d addresses"):format(#group.addresses)
+    end,
+}
+
+local HOLDERS = script_file "preflight/holders.sh"
+
+local function describe_holder(ip, file, unit)
+    if unit == "" then
+        return ("%s adds %s at boot"):format(file, ip), "remove the address from " .. file
+    end
+    return ("%s is enabled or running, and has %s in %s"):format(unit, ip, file), "systemctl disable --now " .. unit
+end
+
+-- Whatever else adds a floating address puts it on two servers, perhaps only at a boot weeks later.
+local other_holders = {
+    name = "other-holders", title = "nothing else adds the clients' address",
+    run = function(node)
+        local ips = tables.list_field(group.addresses, "ip")
+        local result = node:exec { command = remote.shell(HOLDERS, table.unpack(ips)), timeout = 20 }
+        if not result.ok then
+            return remote.to_unknown(result)
+        end
+        local texts, advice, files = {}, {}, {}
+        for ip, file, unit in result.out:gmatch "([^\t\n]+)\t([^\t\n]+)\t([^\t\n]*)" do
+            if not (tables.contains(files, file) or findings.is_accepted(file)) then
+                local text, cure = describe_holder(ip, file, unit)
+                table.insert(texts, text)
+                table.insert(advice, cure)
+                table.insert(files, file)
+            end
+        end
+        if #files == 0 then
+            return true, "no other cluster software, and no network file"
+        end
+        return false, table.concat(texts, "; "),
+            findings.format_advice(("on %s: %s"):format(node.name, table.concat(advice, "; ")), files)
     end,
 }
 
@@ -551,7 +600,7 @@ end
 -- effects: a fence's probe renews a lease, and probe.announce sends ARP.
 local function should_run_probe(list, name, p, running)
     local is_group_share = p.kind == "share" and not p.path
-    local has_own_check = p.kind == "clock" or is_group_share
+    local has_own_check = p.kind == "clock" or p.role == "carrier" or is_group_share
     local is_fence_probe = list.fence_probes and list.fence_probes[name]
     local has_side_effect = p.role == "announce" or is_fence_probe
     if p.kind == "alert" or has_own_check or has_side_effect then
@@ -568,6 +617,12 @@ local function should_run_probe(list, name, p, running)
     return running.service
 end
 
+-- Returns true if the controller is in the network of the floating address. Otherwise a standby probes it. Waits.
+local function is_reached(p)
+    local result = tcp { host = group.addresses[1].ip, port = p.port or 443, timeout = 2 }
+    return result.ok or result.refused
+end
+
 -- Runs a probe as the daemon does: with its timeout, and failing only after several consecutive failures.
 local function run_probe(list, p, node)
     local passed, detail
@@ -580,6 +635,9 @@ local function run_probe(list, p, node)
         else
             passed, detail = list.host.run_probe(p, node)
         end
+        if not passed and p.via == "floating" and p.response_timeout and not is_reached(p) then
+            passed, detail = list.host.confirm_probe(p, node)
+        end
         if passed then
             break
         end
@@ -590,7 +648,7 @@ end
 -- Returns true for probes that the daemon ignores if they have never passed. For example, many networks drop pings.
 local function is_optional_probe(list, name)
     local p = list.probes[name]
-    return p.warn_only or tables.contains({ "heartbeat", "clients", "gateway", "uplink" }, p.role)
+    return p.warn_only or tables.contains({ "heartbeat", "clients", "gateway", "uplink", "neighbour" }, p.role)
 end
 
 -- Runs the named probes, four at a time. Returns their results by name.
@@ -695,14 +753,11 @@ function preflight.make_checks(spec, tools)
     end
     list[#list + 1] = check(make_clock_check(spec, tools))
     list[#list + 1] = check(addresses)
-    if group.floating and group.interface and has_ssh_node then
-        list[#list + 1] = check(announced)
-    end
-    if group.floating and group.interface and has_linux_node then
-        list[#list + 1] = check(source)
-    end
-    if #group.addresses > 0 and group.interface and has_linux_node then
-        list[#list + 1] = check(can_take)
+    if floating_ip.is_on_linux(tools.list) then
+        if has_ssh_node then
+            list[#list + 1] = check(announced)
+        end
+        list = tables.join(list, { check(source), check(can_take), check(other_holders) })
     end
     for _, item in ipairs(limits.make_checks(spec)) do
         list[#list + 1] = check(item)

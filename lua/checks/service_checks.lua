@@ -13,6 +13,7 @@ local LOCAL_FILES = script_file "preflight/local_files.sh"
 local SOCKETS     = script_file "preflight/sockets.sh"
 local CERTIFICATE = script_file "preflight/certificate.sh"
 
+local NO_PROCESSES = 3 -- an exit code of local_files.sh
 local DAY = 86400
 local NAMED_MAX = 3 -- paths in one result; the status cuts longer texts off
 
@@ -30,13 +31,15 @@ local function inspect(node, script, services, ...)
     return node:exec { command = remote.shell(text, table.concat(names, " "), ...), timeout = 25 }
 end
 
--- Returns the listeners of the resources as a list of { protocol, address, port }; none if they are unknown. Waits.
+-- Returns the listeners of the resources as a list of { protocol, address, port }; nil if they are unknown. Waits.
 local function list_sockets(node, services)
+    local result = not remote.is_windows(node) and inspect(node, SOCKETS, services)
+    if not (result and result.ok) then
+        return nil
+    end
     local sockets = {}
-    if not remote.is_windows(node) then
-        for protocol, address, port in (inspect(node, SOCKETS, services).out or ""):gmatch "(%l+) (%S+) (%d+)" do
-            table.insert(sockets, { protocol = protocol, address = address, port = tonumber(port) })
-        end
+    for protocol, address, port in result.out:gmatch "(%l+) (%S+) (%d+)" do
+        table.insert(sockets, { protocol = protocol, address = address, port = tonumber(port) })
     end
     return sockets
 end
@@ -63,7 +66,9 @@ local function check_data(list, services, active)
     local storage = tables.join({ group.share }, tables.list_field(list, "directory"))
     local result = inspect(active, LOCAL_FILES, services, table.concat(storage, "\n"),
         table.concat(findings.list_accepted(), "\n"))
-    if not result.ok then
+    if result.code == NO_PROCESSES then
+        return true, "not checked: Baton sees no open files of the service on " .. active.name
+    elseif not result.ok then
         return remote.to_unknown(result)
     end
     local files = {}
@@ -89,32 +94,56 @@ end
 local ANY_ADDRESS = tables.to_set { "*", "0.0.0.0", "::" }
 local EPHEMERAL_PORT = 32768 -- from here up, a UDP socket is that of a client
 
--- Returns true if the controller or a standby can connect to the port at one of the floating addresses. Waits.
-local function is_port_reached(active, port)
-    for _, address in ipairs(group.addresses) do
-        local function can_connect(node) return node ~= active and witness.can_connect(node, address.ip, port) end
-        if tcp { host = address.ip, port = port, timeout = 3 }.ok or tables.find(group.nodes, can_connect) then
-            return true
-        end
-    end
-    return false
+local function has_link(node, entry)
+    local result = address { op = "present", node = node, address = entry.cidr, interface = entry.interface or "" }
+    return not (result.unknown or result.out:find "^no ")
 end
 
--- Returns a port of the resource that works only at the node's own address, or nil. Waits.
+-- Returns true if the controller or a standby can connect to the port at one of the floating addresses; nil if none of
+-- them is in that network. Waits.
+local function is_port_reached(active, port)
+    local is_reached
+    for _, entry in ipairs(group.addresses) do
+        local result = tcp { host = entry.ip, port = port, timeout = 3 }
+        if result.ok then
+            return true
+        elseif result.refused then
+            is_reached = false
+        end
+        for _, node in ipairs(group.nodes) do
+            if node ~= active and (remote.is_windows(node) or has_link(node, entry)) then
+                if witness.can_connect(node, entry.ip, port) then
+                    return true
+                end
+                is_reached = false
+            end
+        end
+    end
+    return is_reached
+end
+
+-- Returns a port of the resource that works only at the node's own address; false if there is none; nil if unknown.
+-- Waits.
 local function find_unreached_port(active, r)
     if r.port then
-        local is_open = tcp { host = active.address, port = r.port, timeout = 3 }.ok
-        if is_open and not is_port_reached(active, r.port) then
+        local is_reached = is_port_reached(active, r.port)
+        if is_reached then
+            return false
+        elseif is_reached == false and tcp { host = active.address, port = r.port, timeout = 3 }.ok then
             return r.port
         end
         return nil
     end
+    local sockets = list_sockets(active, { r })
+    if not sockets then
+        return nil
+    end
     local floating = tables.to_set(tables.list_field(group.addresses, "ip"))
-    local unreached
-    for _, socket in ipairs(list_sockets(active, { r })) do
+    local unreached = false
+    for _, socket in ipairs(sockets) do
         if socket.port < EPHEMERAL_PORT then
             if ANY_ADDRESS[socket.address] or floating[socket.address] then
-                return nil
+                return false
             end
             unreached = unreached or socket.port
         end
@@ -123,9 +152,12 @@ local function find_unreached_port(active, r)
 end
 
 local function check_address(services, active)
+    local detail = "on " .. active.name
     for _, r in ipairs(services) do
         local port = find_unreached_port(active, r)
-        if port and not findings.is_accepted("address:" .. port) then
+        if port == nil then
+            detail = ("not checked: Baton can't tell where %s answers on %s"):format(r.name, active.name)
+        elseif port and not findings.is_accepted("address:" .. port) then
             local advice = ("let %s listen on all addresses on each server, open the firewall, and restart it")
                 :format(r.name)
             return false, ("%s answers on port %d of %s, but not at the floating address %s")
@@ -133,7 +165,7 @@ local function check_address(services, active)
                 findings.format_advice(advice, { "address:" .. port })
         end
     end
-    return true, "on " .. active.name
+    return true, detail
 end
 
 -- ---- The certificates --------------------------------------------------------------------------
@@ -164,7 +196,7 @@ end
 -- Returns the options of openssl s_client by port: for the probed ports, and for other listeners that are known. Waits.
 local function list_tls_ports(list, services, node)
     local ports = {}
-    for _, socket in ipairs(list_sockets(node, services)) do
+    for _, socket in ipairs(list_sockets(node, services) or {}) do
         if socket.protocol == "tcp" then
             ports[socket.port] = choose_options(socket.port, {})
         end
@@ -197,6 +229,7 @@ local function judge_dates(output)
 end
 
 local retry_at = {} -- by endpoint that has never shown a certificate, and may log each attempt as an error
+local has_seen_certificate = false -- on any node
 
 -- Returns the result of certificate.sh, or nil if the port has shown no certificate. Waits.
 local function read_certificate(host, port, options)
@@ -207,6 +240,7 @@ local function read_certificate(host, port, options)
     local result = exec { command = { "sh", "-c", CERTIFICATE, "sh", endpoint, table.unpack(options) }, timeout = 15 }
     if not result.ok or result.out ~= "" then
         retry_at[endpoint] = 0
+        has_seen_certificate = true
         return result
     elseif retry_at[endpoint] ~= 0 then
         retry_at[endpoint] = now() + DAY
@@ -216,10 +250,12 @@ end
 
 local function check_certificates(list, services, node, has_address)
     local valid, invalid, found = {}, {}, {}
+    local expects_certificate = has_seen_certificate
     for port, options in pairs(list_tls_ports(list, services, node)) do
         local finding = "certificate:" .. port
         local result
         if not findings.is_accepted(finding) then
+            expects_certificate = expects_certificate or IMPLICIT_TLS[port]
             result = read_certificate(node.address, port, options)
             if not result and has_address then
                 result = read_certificate(group.addresses[1].ip, port, options)
@@ -243,8 +279,10 @@ local function check_certificates(list, services, node, has_address)
     if #found > 0 then
         local advice = ("install the renewed certificate on %s, and reload the service there"):format(node.name)
         return false, table.concat(texts, "; "), findings.format_advice(advice, found)
+    elseif #valid == 0 and expects_certificate then
+        return true, "not checked: no port shows the controller a certificate here"
     elseif #valid == 0 then
-        return true, "not checked: no port of the service shows a certificate here"
+        return true, "no port of the service shows a certificate"
     end
     return true, "on port " .. table.concat(valid, ", ")
 end

@@ -297,7 +297,8 @@ local function load_policy()
             operation_on = core.operation_on, report_sighting = core.report_sighting,
             report_recovery = core.report_recovery, report_shutdown = core.report_shutdown,
             probe_stub = core.probe_stub, confirm_probe = run_lua_probe, keep_off = core.keep_off,
-            other_groups_on = core.other_groups_on, has_busy_server = core.has_busy_server })
+            other_groups_on = core.other_groups_on, has_busy_server = core.has_busy_server,
+            has_reached_address = core.has_reached_address })
         return resources
     end)
     release_builders()

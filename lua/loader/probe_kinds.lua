@@ -88,10 +88,8 @@ local function run_address_probe(p, node)
 end
 
 local function build_address_request(p, node)
-    local has_address = p.address or group.floating
-    local has_interface = p.interface or group.interface
-    if not (has_address and has_interface) then
-        error("probe.address needs a floating address and its interface, as options or in the configuration", 0)
+    if not (p.address or group.floating) then
+        error("probe.address needs a floating address, as an option or in the configuration", 0)
     end
     if has_several_addresses and not p.address then
         return nil -- run_address_probe makes a request for each floating address

@@ -289,6 +289,7 @@ function probe_list.fill(list, spec)
     list.login = list.login or find_role(list, "login")
     list.heartbeat = find_role(list, "heartbeat")
     list.uplink = find_role(list, "uplink")
+    list.carrier = find_role(list, "carrier")
     list.clients = find_role(list, "clients")
     list.conflict = find_role(list, "announce") or find_role(list, "neighbour")
     local at_address = {}

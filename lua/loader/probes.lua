@@ -7,6 +7,7 @@ local floating_ip = require "floating_ip"
 local isolation   = require "isolation"
 local remote      = require "remote"
 local tables      = require "tables"
+local witness     = require "witness"
 
 local probes = {}
 
@@ -14,6 +15,8 @@ local on_windows = remote.on_windows()
 
 local DISK_WRITE   = script_file "disk/write.sh"
 local DISK_TIMEOUT = 12 -- seconds; the script gives up 3 s earlier, because a killed script gives no result
+local LINK_RETURN  = 15 -- seconds for which a link must be back
+local RISE_MAX     = 1000
 
 local function get_slow_interval(list)
     return list.settings.share_every > 0 and list.settings.share_every or 10
@@ -32,10 +35,6 @@ local function find_client_probe(list)
         end
     end
     return found
-end
-
-local function has_linux_address()
-    return group.floating and group.interface and not on_windows
 end
 
 function probes.login(_, list)
@@ -91,14 +90,27 @@ function probes.heartbeat(fields, list)
     return nil
 end
 
+-- A status check has seen the first failure. After a switch has restarted, the link of one node may return before that
+-- of the active node, so a link counts only once it has been up for a while.
+function probes.carrier(fields, list)
+    local set = list.settings
+    if on_windows or not tables.find(list, function(r) return r.kind == "address" end) then
+        return nil
+    end
+    local every = tonumber(fields.every) or set.every
+    return probe.custom { every = every, timeout = set.status_deadline, pure = true,
+        fall = math.max(set.fall - 1, 1), rise = math.min(math.ceil(LINK_RETURN / every) + 1, RISE_MAX),
+        run = function(node) return floating_ip.check_carrier(list, node) end }
+end
+
 -- The service may be healthy while another machine answers for its address.
 function probes.announce(_, list)
-    if not has_linux_address() then
+    if not floating_ip.is_on_linux(list) then
         return nil
     end
     local model, every = find_client_probe(list), get_slow_interval(list)
-    floating_ip.add_address_probes(list.probes,
-        { every = every, timeout = list.settings.timeout, port = model and model.port })
+    floating_ip.add_address_probes(list, { every = every, timeout = list.settings.timeout, port = model and model.port,
+        try_from_standby = witness.try_address })
     if model and model.via == "floating" then
         every = 5
     end
@@ -108,7 +120,7 @@ end
 -- Like probes.announce, for the addresses of an NLB cluster.
 function probes.neighbour(fields, list)
     local nlb, set = require "nlb", list.settings
-    floating_ip.add_address_probes(list.probes,
+    floating_ip.add_address_probes(list,
         { every = set.every, timeout = set.timeout, port = fields.port, find_conflict = nlb.find_conflict })
     for name, p in pairs(list.probes) do
         if p.role == "address" then
@@ -119,7 +131,7 @@ function probes.neighbour(fields, list)
 end
 
 function probes.clients(_, list)
-    local model = has_linux_address() and find_client_probe(list)
+    local model = floating_ip.is_on_linux(list) and find_client_probe(list)
     if not model or model.via == "floating" then
         return nil
     end

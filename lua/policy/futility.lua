@@ -41,6 +41,20 @@ local function explain_lost_contact(list, node)
     return nil
 end
 
+--- Explains why clients can't reach the node, or could not until a moment ago.
+---@param list ResourceList
+---@param node Node
+---@return string?
+function futility.explain_lost_link(list, node)
+    local carrier = list.carrier and node[list.carrier]
+    if not (carrier and is_failing(carrier)) then
+        return nil
+    elseif carrier.last == "failed" then
+        return ("on %s, %s"):format(node.name, carrier.detail)
+    end
+    return ("the link of %s has only just returned"):format(node.name)
+end
+
 -- Failures on all nodes ---------------------------------------------------------------------------------------
 
 -- Returns true if the probe runs on more than one node that answers, and `test(observed, node)` is true for each of
@@ -282,7 +296,7 @@ function futility.explain_restart(list, node)
     if why or list:find_broken_resource(node) then
         return why
     end
-    return explain_full_disk(list, node) or explain_lost_contact(list, node)
+    return futility.explain_lost_link(list, node) or explain_full_disk(list, node) or explain_lost_contact(list, node)
 end
 
 --- Explains why a restart of a required service would not cure the failure of its probe.
@@ -371,6 +385,10 @@ end
 ---   that connect as clients do
 ---@return string?
 function futility.explain_failover(list, active, target, probes)
+    local lost_link = futility.explain_lost_link(list, target)
+    if lost_link then
+        return lost_link .. ": a move would not help"
+    end
     local failing, passing = split_failures(list, active)
     local failed, conflict = futility.drop_conflict_failures(list, active, failing)
     local is_broken = has_broken_service(list, active)

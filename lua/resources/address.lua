@@ -2,6 +2,7 @@
 
 local remote   = require "remote"
 local resource = require "resource"
+local tables   = require "tables"
 
 local address = {}
 
@@ -39,15 +40,16 @@ local function new_linux_address(cidr, interface)
 end
 
 local function new_address(entry)
-    if remote.is_windows(group.nodes[1]) then
-        return require("windows").address(entry)
+    if not remote.is_windows(group.nodes[1]) then
+        return new_linux_address(entry.cidr, entry.interface or "")
     elseif not entry.interface then
         error(("the address %s has no interface: add interface=\"NAME\" to <address>"):format(entry.cidr), 0)
     end
-    return new_linux_address(entry.cidr, entry.interface)
+    return require("windows").address(entry)
 end
 
---- Returns a resource for each configured floating address, or for the given one. A missing interface is an error.
+--- Returns a resource for each configured floating address, or for the given one. Without an interface, each Linux
+--- node takes the one of the address's subnet; on Windows that is an error.
 ---@param options? { address?: string, interface?: string, start_hook?: string }  address: "10.9.0.100/24" or
 ---   "fd00::9/64". start_hook: as in resource.new; it applies to the first address
 ---@return Resource[]
@@ -56,8 +58,9 @@ function address.floating(options)
     options = options or {}
     resource.check_keys("address.floating", options, "address, interface, start_hook")
     if options.address then
+        local configured = tables.find(group.addresses, function(entry) return entry.cidr == options.address end)
         list[1] = new_address { cidr = options.address, ip = options.address:match "^[^/]+",
-            interface = options.interface or group.interface }
+            interface = options.interface or (configured or group).interface }
     else
         for i, entry in ipairs(group.addresses) do
             list[i] = new_address(entry)
@@ -69,15 +72,43 @@ function address.floating(options)
     return list
 end
 
+local function has_address_text(values, ip)
+    for _, value in pairs(values) do
+        for word in value:lower():gmatch "[%x.:]+" do
+            if word == ip then
+                return true
+            end
+        end
+    end
+    return false
+end
+
+-- Returns true if another resource moves the address: an NLB node, or an OCF agent or commands that name it.
+local function is_moved_otherwise(ip)
+    if remote.is_windows(group.nodes[1]) then
+        return not tables.find(group.addresses, function(entry) return entry.interface end)
+    end
+    for _, element in ipairs(group.resources) do
+        local is_agent = element.tag == "ocf" and (element.attributes.agent or ""):lower():find "ip"
+        if is_agent and has_address_text(element.settings, ip) then
+            return true
+        elseif element.tag == "commands" and has_address_text({ element.attributes.stop }, ip) then
+            return true
+        end
+    end
+    return false
+end
+
 --- Returns the resource of <address ip= interface= label=/>.
 ---@param element table  an entry of group.resources
----@return Resource[]  empty if the address has no interface: then another resource, such as an NLB node, moves it
+---@return Resource[]  empty if the address has no interface, and another resource moves it
 function address.from_xml(element)
-    local attributes = element.attributes
-    if not attributes.interface then
+    local cidr, interface = element.attributes.ip, element.attributes.interface
+    local ip = cidr:match "^[^/]+"
+    if not interface and is_moved_otherwise(ip) then
         return {}
     end
-    return address.floating { address = attributes.ip, interface = attributes.interface }
+    return address.floating { address = cidr, interface = interface }
 end
 
 return address

@@ -186,7 +186,7 @@ function nlb.address_probe(spec)
             elseif is_cluster then
                 return true, "the cluster answers for " .. entry.ip
             end
-            return true, "no other machine is seen with the address " .. entry.ip
+            return nil, "the controller's neighbour table does not have " .. entry.ip
         end,
     }
     p.role = "neighbour"

@@ -280,12 +280,13 @@ end
 ---@param node Node
 ---@return string? state  nil: the node does not answer
 ---@return string detail
+---@return boolean? unready  see ResourceStatus
 function resource.status(r, node)
     local status, why = request_status(r, node)
     if not status then
         return nil, why
     end
-    return status.state, status.detail
+    return status.state, status.detail, status.unready
 end
 
 --- Returns true if a status check that has just failed took its whole timeout. A check that the node terminates

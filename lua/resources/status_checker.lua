@@ -51,19 +51,29 @@ local function call_status_function(r, node)
     return status
 end
 
+-- Returns why clients can't reach the address on the node, or nil. See check_link in node.sh.
+local function parse_obstacle(r, output)
+    local down = output:match "^no link (%S+)"
+    if down then
+        return ("the link of %s is down"):format(down)
+    elseif not output:find "^no interface" then
+        return nil
+    elseif r.status.interface == "" then
+        return "no interface is in the subnet of " .. r.name
+    end
+    return "there is no interface " .. r.status.interface
+end
+
 local function request_address_status(r, node, per_server)
     local result = resource_command.send(r, "status", node, resource_command.status_timeout, per_server)
-    local output = result.out or ""
     if result.unknown then
         return nil, remote.format_error(result), result.terminated
-    elseif result.ok then
-        return { state = "running", detail = "up" }
-    elseif output:find "^no interface" then
-        return { state = "stopped", unready = true, detail = "there is no interface " .. r.status.interface }
-    elseif output:find "^no link" then
-        return { state = "stopped", unready = true, detail = ("the link of %s is down"):format(r.status.interface) }
     end
-    return { state = "stopped", detail = "not there" }
+    local obstacle = parse_obstacle(r, result.out or "")
+    if result.ok then
+        return { state = "running", unready = obstacle ~= nil, detail = obstacle or "up" }
+    end
+    return { state = "stopped", unready = obstacle ~= nil, detail = obstacle or "not there" }
 end
 
 local function is_watched_address(r)

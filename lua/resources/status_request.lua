@@ -31,7 +31,7 @@ local STATES = tables.to_set { "stopped", "starting", "running", "stopping", "fa
 ---@field package_lock? boolean    it does not run, and root holds the package manager's lock
 ---@field crashed? boolean         it has ended uncleanly, and not by a stop job. `state` tells if processes are left
 ---@field lost_processes? boolean  an active forking unit had processes since its start, and has none now
----@field unready? boolean         it could not be started on this node; `detail` has the reason
+---@field unready? boolean         it could not be started or, if an address, reached here; `detail` has the reason
 ---@field timed_out? boolean       it is present, but its status command did not end in time
 ---@field unstarted? boolean       the check has failed for a resource that was never started or seen on this node
 ---@field started? number          changes with each start, so that a restart between two checks is noticed

@@ -2,8 +2,9 @@
 --
 -- The addresses are checked one after the other: parallel requests would use up the sessions of an ssh connection.
 
-local remote = require "remote"
-local tables = require "tables"
+local remote   = require "remote"
+local resource = require "resource"
+local tables   = require "tables"
 
 local floating_ip = {}
 
@@ -26,8 +27,43 @@ local function format_address_states(list, state)
 end
 
 local function send_address_request(node, op, entry, timeout, interface)
-    return address { op = op, node = node, interface = interface or entry.interface, address = entry.cidr,
+    return address { op = op, node = node, interface = interface or entry.interface or "", address = entry.cidr,
         timeout = timeout, per_server = true }
+end
+
+--- Returns true if the floating addresses are on interfaces of Linux nodes.
+---@param list ResourceList
+---@return boolean
+function floating_ip.is_on_linux(list)
+    local has_interface = group.interface or tables.find(list, function(r) return r.kind == "address" end)
+    return group.floating ~= nil and has_interface ~= nil and not remote.on_windows()
+end
+
+--- Checks that the interface of each address has a carrier. Waits for the node only if its last status check has
+--- shown otherwise, or was about addresses that take effect at the next move.
+---@param list ResourceList
+---@param node Node
+---@return boolean? up  nil if unknown
+---@return string detail
+function floating_ip.check_carrier(list, node)
+    if node.running == nil then
+        return nil, "the node's status is unknown"
+    end
+    local started = list:list_started(node)
+    if started ~= list or list:lacks_link(node) then
+        for i, r in ipairs(started) do
+            local is_new = started == list and list:get_start_record():is_dispensable(i)
+            if r.kind == "address" and not is_new then
+                local state, detail, is_down = resource.status(r, node)
+                if not state then
+                    return nil, detail
+                elseif is_down then
+                    return false, detail
+                end
+            end
+        end
+    end
+    return true, "the link is up"
 end
 
 --- Checks whether all of the group's addresses are on the node. Waits for the node.
@@ -66,11 +102,11 @@ local function announce_addresses(node)
     return all_done, first_why
 end
 
--- Returns the MAC address of another machine that answers for the address; nil if there is none or the check failed.
+-- Returns the MAC address of another machine that answers for the address, or nil; and then whether there is none.
 local function find_conflicting_mac(node, entry)
     local result = send_address_request(node, "unique", entry, 4)
     if not result.failed then
-        return nil
+        return nil, result.ok, result.detail
     end
     return result.out:match "[%x:]+" or "another machine"
 end
@@ -91,12 +127,12 @@ function floating_ip.announce_probe(spec)
             if node.running == false and node.state == "FailingOver" then
                 return nil, "the address is not added yet"
             end
-            local mac = find_conflicting_mac(node, own[1])
+            local mac, is_unique, error_text = find_conflicting_mac(node, own[1])
             local done, why = announce_addresses(node)
             if mac then
                 return make_conflict_result(mac, own[1])
-            elseif not done then
-                return nil, why
+            elseif not (done and is_unique) then
+                return nil, why or error_text
             end
             return true, format_address_states(own, "announced")
         end,
@@ -107,20 +143,25 @@ end
 ---@field every number    interval in seconds
 ---@field timeout number  connection timeout in seconds
 ---@field port? integer   the service's port; if nil, no connection is tried
----@field find_conflict? fun(node: Node, entry: Address): string?  replaces the conflict check from a Linux node
+---@field try_from_standby? function  witness.try_address, for when the controller gets no connection
+---@field find_conflict? fun(node: Node, entry: Address): string?, boolean?  replaces the conflict check from a Linux node
 
 -- Checks that no other machine has the address, and that `spec.port`, if set, answers on the address.
-local function check_address(node, entry, spec)
+local function check_address(list, node, entry, spec)
     local find_conflict = spec.find_conflict or find_conflicting_mac
-    local mac = find_conflict(node, entry)
+    local mac, is_unique, why = find_conflict(node, entry)
     if mac then
         return make_conflict_result(mac, entry)
+    elseif not spec.port and not is_unique then
+        return nil, why or "the controller does not see who has the address " .. entry.ip
     elseif not spec.port then
         return true, "no other machine is seen with the address " .. entry.ip
     end
     local result = tcp { host = entry.ip, port = spec.port, timeout = spec.timeout }
     local detail = ("%s port %d: %s"):format(entry.ip, spec.port, result.detail)
-    if result.unknown then
+    if spec.try_from_standby and not (result.ok or result.refused) then
+        return spec.try_from_standby(list, node, entry.ip, spec.port)
+    elseif result.unknown then
         return nil, detail
     end
     return result.ok, detail
@@ -129,16 +170,16 @@ end
 --- Adds up to four probes of the active node, address2, address3 …, for the addresses after the first. Each fails if
 --- another machine answers for its address, or if the service accepts no connection there. With more than five
 --- addresses, each probe moves on to its next address after a pass.
----@param probes table<string, Probe>  receives the probes
+---@param list ResourceList  its `probes` receives the probes
 ---@param spec AddressProbeSpec
-function floating_ip.add_address_probes(probes, spec)
+function floating_ip.add_address_probes(list, spec)
     for first = 2, math.min(#own, EXTRA_PROBES_MAX + 1) do
         local current = first
         local p = probe.custom {
-            every = spec.every, timeout = 4 + spec.timeout, fall = 2, rise = 1, on = "active",
+            every = spec.every, timeout = 8 + spec.timeout, fall = 2, rise = 1, on = "active",
             pure = not own[first + EXTRA_PROBES_MAX],
             run = function(node)
-                local ok, detail = check_address(node, own[current], spec)
+                local ok, detail = check_address(list, node, own[current], spec)
                 if ok then
                     local following = current + EXTRA_PROBES_MAX
                     current = own[following] and following or first
@@ -147,7 +188,7 @@ function floating_ip.add_address_probes(probes, spec)
             end,
         }
         p.role = "address"
-        probes["address" .. first] = p
+        list.probes["address" .. first] = p
     end
 end
 

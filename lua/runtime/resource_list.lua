@@ -304,6 +304,16 @@ function List:explain_unstartable_resource(node)
     return nil
 end
 
+--- Returns true if the last status check has found the interface of an address missing, or without a carrier.
+function List:lacks_link(node)
+    for i, r in ipairs(self) do
+        if r.address and select(2, self.host.get_report(node, i)) then
+            return true
+        end
+    end
+    return false
+end
+
 --- Returns true if an address was missing at the last status check, or if the node gets one only at the next move.
 function List:lacks_address(node)
     local old = self:get_start_record().old[node]

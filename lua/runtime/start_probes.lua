@@ -71,8 +71,9 @@ local function run_probe(list, name, node, may_be_rejected)
     local has_timed_out = seconds >= 0.99 * (p.timeout or 1)
     local has_awaited_response = seconds >= 0.99 * (p.response_timeout or 0)
     local is_dropped = has_timed_out and not has_awaited_response
-    local has_no_connection = is_blocked or is_dropped
-    if ok == false and p.kind ~= "ssh" and has_no_connection then
+    local has_no_connection = ok == false and (is_blocked or is_dropped)
+    local has_no_route = ok == nil and is_rejected
+    if p.kind ~= "ssh" and (has_no_connection or has_no_route) then
         ok = list.host.confirm_probe(p, node)
     end
     return ok, detail

@@ -1,17 +1,29 @@
 --- Repeats a probe of the service from the nodes when the controller gets no connection. A firewall or a broken
 --- route may hide a working service from the controller alone.
+---
+--- If the controller has never reached the floating address, it is in another network than the clients. A standby then
+--- probes that address in its place, as a matter of course.
 
 local floating_ip = require "floating_ip"
 local remote      = require "remote"
 
 local witness = {}
 
-local ON_LINUX = script_file "probe/connect.sh"
+local CONNECT = script_file "probe/connect.sh"
+local PAGE    = script_file "probe/page.sh"
 
-local TIMEOUT = 4 -- seconds
+local WAIT = 2 -- seconds for a connection and its answer
+local REDIRECTS_MAX = 5
+local RATE_LIMITED = 429
+local NO_WARNING = 1 -- the value of a pass that is as good as the controller's own; see controller/witness.c
 
 local MAIL_PORTS = { smtp = 25, pop3 = 110, imap = 143 }
-local NO_ANSWER = 1 -- the scripts' exit code if the server is up, but the service does not answer
+
+-- The exit codes of the scripts.
+local NO_ANSWER = 1 -- the server is up, but the service does not answer as it should
+local NO_CURL   = 3
+local UNREACHED = 4
+local LATE      = 5 -- the service has accepted the connection, and has not answered yet
 
 local function get_port(p, request)
     if p.kind ~= "http" then
@@ -39,9 +51,9 @@ local function escape_byte(character)
 end
 
 -- Connects from the node `from` to the service. Only the beginning of the response is checked. Waits.
-local function connect(from, host, port, request)
+local function connect(from, host, port, request, seconds)
     local greeting = request.greeting or ""
-    local fields = { timeout = TIMEOUT, query = ("connect:%d:%s"):format(port, host) }
+    local fields = { timeout = seconds + 2, query = ("connect:%d:%s"):format(port, host) }
     if remote.is_windows(from) then
         return require("windows_ports").connect(from, fields, host, port, greeting)
     end
@@ -51,8 +63,63 @@ local function connect(from, host, port, request)
         bytes_to_read = 1
     end
     local escaped = prompt:gsub(".", escape_byte)
-    fields.command = { "sh", "-c", ON_LINUX, "sh", host, tostring(port), escaped, tostring(bytes_to_read), greeting }
+    fields.command = { "sh", "-c", CONNECT, "sh", host, tostring(port), escaped, tostring(bytes_to_read), greeting,
+        tostring(seconds) }
     return from:exec(fields)
+end
+
+local function parse_site(url)
+    local host = url:lower():match "^https?://([^/?#]+)" or ""
+    return (host:gsub(":%d+$", ""):gsub("^www%.", ""))
+end
+
+-- Requests the page of an HTTP probe from the node `from`, and judges its status as core/live/probe/http.c does. Waits.
+-- Returns the result, and why the probe no longer fits a site.
+local function request_page(from, host, port, request)
+    local url, seconds = request.url, request.response_timeout
+    local result, status, target
+    for redirects = 0, REDIRECTS_MAX do
+        result = from:exec { command = { "sh", "-c", PAGE, "sh", host, url, tostring(seconds) }, timeout = seconds + 2,
+            query = ("page:%d:%s"):format(port, host) }
+        if redirects > 0 and result.code == UNREACHED then
+            return { ok = true }, "its redirect leads nowhere: " .. url
+        end
+        status, target = result.out:match "^(%d+) (%S*)"
+        if not (status and request.is_site and parse_site(target) == parse_site(url)) then
+            break
+        end
+        url = target
+    end
+    status = tonumber(status)
+    if not status or status == RATE_LIMITED or status == request.expect or (status < 400 and not request.expect) then
+        return result
+    end
+    local detail = ("HTTP status %d from %s"):format(status, url)
+    if request.is_site and status < 500 then
+        return result, "the probe no longer fits the site: " .. detail
+    end
+    return { failed = true, code = NO_ANSWER, detail = detail }
+end
+
+-- Runs a probe from the node `from` with all the patience of the controller. Waits. Returns the result, and what it
+-- leaves unchecked.
+local function probe_in_full(from, host, port, p, request)
+    local gap
+    if request.url and p.role ~= "clients" then
+        gap = "only the controller can send the probe's headers and check its body"
+        if not (request.headers or request.secret or request.match or request.method) then
+            local result, misfit = request_page(from, host, port, request)
+            if result.code ~= NO_CURL then
+                return result, misfit
+            end
+            gap = "an error on the page goes unnoticed: install curl on " .. from.name
+        end
+    end
+    local result = connect(from, host, port, request, WAIT)
+    if result.code == LATE then
+        result = connect(from, host, port, request, request.response_timeout)
+    end
+    return result, gap
 end
 
 --- Returns true if the node `from` can connect to a TCP port. Waits.
@@ -61,7 +128,7 @@ end
 ---@param port integer
 ---@return boolean
 function witness.can_connect(from, host, port)
-    return connect(from, host, port, {}).ok
+    return connect(from, host, port, {}, WAIT).ok
 end
 
 -- Returns true if another node was last seen with a floating address, so that an answer there may be that node's.
@@ -90,6 +157,42 @@ local function choose_host(list, p, node)
     return node.address
 end
 
+-- Preflight has no active node, and knows of no silence.
+local function answers(node)
+    return node.silent == false or (node.silent == nil and not group.active_node)
+end
+
+-- Returns the nodes that can try the service of `node`. For a floating address they need their link to its network.
+local function list_standbys(list, node, is_floating)
+    local standbys = {}
+    for _, other in ipairs(group.nodes) do
+        local is_cut_off = is_floating and list:lacks_link(other)
+        if other ~= node and answers(other) and not is_cut_off then
+            table.insert(standbys, other)
+        end
+    end
+    return standbys
+end
+
+--- Connects from a standby to a port of a floating address that the controller does not reach. Waits.
+---@param list ResourceList
+---@param node Node  the active node
+---@param ip string
+---@param port integer
+---@return boolean? answers  nil: no standby can try it
+---@return string detail
+function witness.try_address(list, node, ip, port)
+    for _, standby in ipairs(list_standbys(list, node, true)) do
+        local result = connect(standby, ip, port, {}, WAIT)
+        if result.ok then
+            return true, ("port %d of %s answers %s"):format(port, ip, standby.name)
+        elseif result.failed then
+            return false, ("port %d of %s answers neither the controller nor %s"):format(port, ip, standby.name)
+        end
+    end
+    return nil, "neither the controller nor a standby can try " .. ip
+end
+
 local function is_worth_asking(list, p, node)
     -- During a fence, more requests would only delay the takeover. They are still needed with a heartbeat, whose
     -- failure begins the fence before any other node has tried the service.
@@ -97,7 +200,7 @@ local function is_worth_asking(list, p, node)
     if is_fenced or p.host or node.transport == "local" then
         return false
     end
-    return node.owns_group or node.silent == false
+    return node.owns_group or answers(node)
 end
 
 -- Returns true if a firewall hides this port of the standby from the controller. Waits.
@@ -106,34 +209,75 @@ local function is_port_hidden(standby, port, timeout)
     return not (result.ok or result.refused)
 end
 
+local function has_no_answer(result)
+    return result.code == NO_ANSWER or result.code == LATE
+end
+
+local answered_in -- the last epoch in which the floating address has answered a standby
+
+-- Probes the floating address for a controller in another network. If it answers only on its own node, either that
+-- node or the standby is cut off from the clients, so that is no failure of the service. Waits.
+local function replace_controller(list, p, request, node)
+    local host, port = floating_ip.in_use[1].ip, get_port(p, request)
+    local unanswered
+    for _, standby in ipairs(list_standbys(list, node, true)) do
+        local result, gap = probe_in_full(standby, host, port, p, request)
+        local detail = ("port %d of %s answers %s"):format(port, host, standby.name)
+        if result.ok and (gap or not answers(node)) then
+            return true, ("%s, but %s"):format(detail, gap or "not the controller")
+        elseif result.ok then
+            answered_in = group.epoch
+            return true, detail, NO_WARNING
+        elseif has_no_answer(result) then
+            return false, ("asked by %s: %s"):format(standby.name, remote.format_error(result))
+        elseif result.failed then
+            unanswered = ("port %d of %s does not answer %s"):format(port, host, standby.name)
+        end
+    end
+    local is_lost = unanswered and p.role == "clients" and answered_in == group.epoch
+    if answers(node) and not is_lost then
+        local result = probe_in_full(node, host, port, p, request)
+        if result.ok then
+            return true, (unanswered or "no standby can try " .. host)
+                .. ", so Baton can't see whether clients reach the service; it answers on its own node"
+        elseif result.failed then
+            return false, remote.format_error(result)
+        end
+    end
+    if unanswered then
+        return false, unanswered
+    end
+    return nil, "neither the controller nor a node can try " .. host
+end
+
 --- Returns whether the service answers a connection from one of the nodes. Waits.
 ---@param list ResourceList
 ---@param p Probe
 ---@param request table  the probe's request, which got no connection
 ---@param node Node
----@return boolean answers
+---@return boolean? answers  nil: nobody can try it
 ---@return string detail
+---@return integer? value  NO_WARNING, or nil if a pass comes with a warning
 function witness.confirm(list, p, request, node)
     if not is_worth_asking(list, p, node) then
         return false, "no connection"
+    elseif p.via == "floating" and not remote.is_windows(node) and not list.host.has_reached_address() then
+        return replace_controller(list, p, request, node)
     end
     local host = choose_host(list, p, node)
     local port = get_port(p, request)
-    local standby
-    for _, other in ipairs(group.nodes) do
-        if other ~= node and other.silent == false then
-            standby = standby or other
-            local result = connect(other, host, port, request)
-            if result.ok then
-                return true, ("port %d answers %s, but not the controller; check the firewall"):format(port, other.name)
-            elseif result.code == NO_ANSWER then
-                return false, "no connection, and no answer to " .. other.name
-            end
+    local standbys = list_standbys(list, node, host ~= node.address)
+    for _, standby in ipairs(standbys) do
+        local result = connect(standby, host, port, request, WAIT)
+        if result.ok then
+            return true, ("port %d answers %s, but not the controller; check the firewall"):format(port, standby.name)
+        elseif has_no_answer(result) then
+            return false, "no connection, and no answer to " .. standby.name
         end
     end
     -- A firewall may admit only the clients. A move could help only if the standby's firewall differs.
-    if node.silent == false and connect(node, host, port, request).ok then
-        if not standby or is_port_hidden(standby, port, request.timeout) then
+    if answers(node) and connect(node, host, port, request, WAIT).ok then
+        if not standbys[1] or is_port_hidden(standbys[1], port, request.timeout) then
             return true, ("port %d answers on the node, but not the controller; check the firewall"):format(port)
         end
     end

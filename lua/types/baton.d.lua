@@ -365,6 +365,11 @@ function probe.disk(spec) end
 ---@return Probe
 function probe.gateway(spec) end
 
+--- Returns a probe that fails while the interface of a floating address has no carrier on a Linux node.
+---@param spec ProbeOptions
+---@return Probe
+function probe.carrier(spec) end
+
 --- Returns a probe of the controller's own network. While this probe fails, no move begins.
 ---@param spec ProbeOptions
 ---@return Probe
@@ -439,7 +444,7 @@ function hook(event) end
 ---@field name string
 ---@field title? string    the condition as a statement, such as "the clocks are in step" (default: the name)
 ---@field run fun(node?: Node): boolean|Result|nil, string?, string?  returns whether the check passed (nil: unknown), a
----   detail, and advice. May wait
+---   detail, and advice. May wait. A pass whose detail begins with "not checked" is shown as that, and fails nothing
 ---@field advice? string   the advice to show if the check fails and `run` returns none
 ---@field on? "each"|"group"  run the check for each node, or once without a node (default: "each")
 ---@field timeout? Duration  seconds (default: 30)

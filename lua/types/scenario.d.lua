@@ -214,6 +214,17 @@ function unplug(node) end
 ---@return ScenarioAction
 function plug_in(node) end
 
+--- Pulls a Linux node's cable to the clients' network, which has the floating addresses. The controller still reaches
+--- the node. To put the controller outside that network, write `cut("controller", "client")`.
+---@param node string
+---@return ScenarioAction
+function lose_carrier(node) end
+
+--- Ends `lose_carrier`.
+---@param node string
+---@return ScenarioAction
+function restore_carrier(node) end
+
 --- Starts the group on a node as `baton-node rescue` does, but without its tests.
 ---@param node string
 ---@return ScenarioAction

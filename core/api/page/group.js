@@ -203,7 +203,8 @@ function render_transition_reasons(group) {
     })), el("p.detail", null, describe_unavailable_commands(group)));
 }
 
-function render_check({ outcome, title, node, detail, advice }) {
+function render_check({ outcome: result, skipped, title, node, detail, advice }) {
+    const outcome = skipped ? "unknown" : result;
     return el("li", null, create_icon(outcome), el("details", null,
         el("summary", null, capitalize(title), node && ` (${node})`, el("span.unseen", null, `: ${outcome}`)),
         el("p.detail", null, detail), outcome !== "ok" && advice && el("p.detail", null, advice)));
@@ -212,9 +213,9 @@ function render_check({ outcome, title, node, detail, advice }) {
 // Lists the last result of each check. Only the headline says whether a server is ready.
 function render_checks(group) {
     const checks = group.readiness?.checks ?? [];
-    const passed = checks.filter(check => check.outcome === "ok");
+    const passed = checks.filter(check => check.outcome === "ok" && !check.skipped);
     return checks.length > 0 && render_section("Last preflight checks", "checks",
-        el("ul.why", null, checks.filter(check => check.outcome !== "ok").map(render_check)),
+        el("ul.why", null, checks.filter(check => !passed.includes(check)).map(render_check)),
         passed.length > 0 && el("details", null, el("summary.soft", null, `${passed.length} passed`), el("ul.why", null, passed.map(render_check))));
 }
 

@@ -83,6 +83,13 @@ static int64_t compute_age_ms(const struct moment *moment, int64_t then_ms)
     return then_ms < moment->now_ms ? moment->now_ms - then_ms : 0;
 }
 
+/* An alarm and the probes of a fence have no result where there is nothing to report. */
+static bool needs_result(const struct group_probe_rules *rules)
+{
+    return rules->role != GROUP_ROLE_ALERT && rules->role != GROUP_ROLE_WATCHER &&
+           rules->role != GROUP_ROLE_LEASE && rules->role != GROUP_ROLE_POWER;
+}
+
 static json_t *probe_to_json(
     const struct moment *moment, const struct group_probe_rules *rules,
     const struct group_health *health)
@@ -101,7 +108,7 @@ static json_t *probe_to_json(
         set_integer(probe, "for_ms", compute_age_ms(moment, health->since_ms));
     }
     set_string(probe, "detail", health->detail);
-    if (rules->custom && health->last == GROUP_UNKNOWN && health->run >= rules->fall) {
+    if (needs_result(rules) && health->last == GROUP_UNKNOWN && health->run >= rules->fall) {
         set_boolean(probe, "inconclusive", true);
     }
     set_integer(probe, "run", health->run);
@@ -665,6 +672,9 @@ static json_t *check_to_json(
     set_node(object, "node", group, item->node);
     set_string(object, "outcome", group_outcome_name(item->outcome));
     set_string(object, "detail", item->asked ? item->detail : "not asked yet");
+    if (item->outcome == GROUP_OK && strstr(item->detail, "not checked") == item->detail) {
+        set_boolean(object, "skipped", true);
+    }
     set_member(object, "advice", control_json_text(item->advice));
     set_member(object, "since", item->asked ? time_to_json(world, item->since_ms) : json_null());
     if (item->asked) {

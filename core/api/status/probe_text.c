@@ -7,6 +7,7 @@ static const char *const role_texts[GROUP_ROLES] = {
     [GROUP_ROLE_HEARTBEAT] = "the server answers pings",
     [GROUP_ROLE_UPLINK] = "the controller reaches the network",
     [GROUP_ROLE_GATEWAY] = "the server reaches the gateway",
+    [GROUP_ROLE_CARRIER] = "the floating address's interface has a carrier",
     [GROUP_ROLE_DISK] = "the server's own disk is writable",
     [GROUP_ROLE_CLOCK] = "the server's clock agrees with the controller's",
     [GROUP_ROLE_SHARE] = "the share is mounted and writable",

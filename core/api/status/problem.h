@@ -21,6 +21,9 @@ void problem_insert(json_t *problems, json_t *problem);
 /* Returns true for a periodic check whose failure would not keep a standby from taking over. */
 bool problem_is_advisory(const json_t *check);
 
+/* Returns true for a periodic check that has run, and has passed. */
+bool problem_has_passed(const json_t *check);
+
 /* Whether a node could take over, from worst to best. */
 enum problem_fitness {
     PROBLEM_UNFIT,     /* it is no standby, or is unhealthy or unrepaired */

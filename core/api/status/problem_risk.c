@@ -159,6 +159,13 @@ static bool is_broken(const json_t *node, const json_t *probe)
                get_integer(node, "status_for_ms");
 }
 
+/* Returns true for a probe that many sites can't run, and whose faults other probes find later. */
+static bool is_auxiliary(const json_t *probe)
+{
+    return member_equals(probe, "role", "heartbeat") || member_equals(probe, "role", "neighbour") ||
+           member_equals(probe, "role", "admission");
+}
+
 /* Finds probes that warn, and those that would never notice a fault, as with a mistyped command. */
 static void find_probe_problems(const json_t *node, json_t *problems)
 {
@@ -176,6 +183,10 @@ static void find_probe_problems(const json_t *node, json_t *problems)
             APPEND(
                 problem.cause, "On %s, the probe %s has no result, and so tests nothing%s%s.",
                 problem.subject, problem.item, detail[0] != '\0' ? ": " : "", detail);
+            if (!member_equals(probe, "role", "none")) {
+                APPEND(problem.cause, "Baton can't see whether %s.", get_string(probe, "tests"));
+            }
+            problem.severity = is_auxiliary(probe) ? PROBLEM_ADVICE : PROBLEM_WARNING;
             APPEND(problem.advice, "Correct the probe, or provide what it needs.");
             problem_add(problems, &problem);
         } else if (member_is_true(probe, "warning")) {
@@ -217,6 +228,11 @@ bool problem_is_advisory(const json_t *check)
            member_equals(check, "name", "drill") || member_equals(check, "name", "dependents");
 }
 
+bool problem_has_passed(const json_t *check)
+{
+    return member_equals(check, "outcome", "ok") && !member_is_true(check, "skipped");
+}
+
 static void describe_check(const json_t *check, struct problem *problem)
 {
     const char *title = get_string(check, "title"), *detail = get_string(check, "detail");
@@ -227,7 +243,7 @@ static void describe_check(const json_t *check, struct problem *problem)
         problem->code = "drill-due";
         problem->severity = PROBLEM_ADVICE;
         APPEND(problem->cause, "No planned move was tested recently (%s).", detail);
-    } else if (member_equals(check, "outcome", "unknown")) {
+    } else if (member_equals(check, "outcome", "unknown") || member_is_true(check, "skipped")) {
         problem->code = "check-unknown";
         problem->severity = PROBLEM_ADVICE;
         APPEND(
@@ -277,8 +293,7 @@ static void find_unpassed_checks(const json_t *group, json_t *problems)
 
     EACH_CHECK(group, i, check)
     {
-        if (member_equals(check, "outcome", "ok") || !has_text(check, "since") ||
-            has_found_dependents(check)) {
+        if (problem_has_passed(check) || !has_text(check, "since") || has_found_dependents(check)) {
             continue;
         }
         struct problem problem = {

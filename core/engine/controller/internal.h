@@ -49,6 +49,7 @@ struct schedule_slot {
     int64_t latency_ms;    /* latency of the last probe if it passed, else 0 */
     struct policy_task *task;
     struct policy_task *witness; /* repeats a timed-out probe from the nodes; NULL: none */
+    int64_t witness_ms;          /* when that began */
     int64_t due_ms;              /* time of the probe's previous or next regular run */
     int64_t expected_ms;         /* when the timer is expected to fire */
     int64_t began_ms;
@@ -329,6 +330,9 @@ void tripwire_update(struct schedule_slot *slot, enum group_outcome seen);
 /* witness.c: witness_update starts or cancels the witness after a probe. It returns true if the
  * witness's result replaces the probe's. */
 bool witness_update(struct schedule_slot *slot, const struct world_result *result);
+/* Returns true if the nodes run the probe in place of the controller, which is in another network.
+ */
+bool witness_is_regular(const struct schedule_slot *slot);
 void witness_cancel(struct schedule_slot *slot);
 
 /* evaluate.c: the array of guard results is allocated at startup, and again after each policy

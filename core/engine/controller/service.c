@@ -75,7 +75,11 @@ static int64_t probe_pending_ms(const struct controller *c, int node, int probe)
     if (c->n_slots > 0) {
         const struct schedule_slot *slot = schedule_get_slot(c, node, probe);
 
-        ms += slot->busy ? c->group->now_ms - slot->began_ms : 0;
+        if (slot->witness != NULL && witness_is_regular(slot)) {
+            ms += c->group->now_ms - slot->witness_ms;
+        } else if (slot->busy) {
+            ms += c->group->now_ms - slot->began_ms;
+        }
     }
     return ms;
 }
@@ -140,14 +144,28 @@ static void assess_access(const struct group *g, struct controller_service *serv
         const char *name = g->rules.probe[i].name;
         enum group_probe_role role = g->rules.probe[i].role;
         bool is_needed = role == GROUP_ROLE_HEARTBEAT || role == GROUP_ROLE_ANNOUNCE ||
-                         role == GROUP_ROLE_CLIENTS || role == GROUP_ROLE_DISK ||
-                         role == GROUP_ROLE_ADMISSION;
+                         role == GROUP_ROLE_CLIENTS || role == GROUP_ROLE_ADDRESS ||
+                         role == GROUP_ROLE_DISK || role == GROUP_ROLE_ADMISSION;
 
         if (is_needed && n->health.probe[i].status == GROUP_FAIL &&
             n->health.probe[i].last == GROUP_FAIL) {
             add_finding(
                 service, SERVICE_IN_DOUBT, "On %s, the probe %s fails: %s", n->name, name,
                 n->health.probe[i].detail);
+        }
+    }
+}
+
+/* An address without a link serves nobody, whatever the policy makes of that. */
+static void assess_links(const struct group *g, struct controller_service *service)
+{
+    const struct group_node *n = &g->node[service->node];
+
+    for (int i = 0; i < g->rules.n_resources && n->status.running != GROUP_UNSURE; i++) {
+        const struct group_resource_status *report = &n->status.resource[i].status;
+
+        if (g->rules.resource[i].address && report->unready && !report->added) {
+            add_finding(service, SERVICE_DOWN, "On %s, %s", n->name, report->detail);
         }
     }
 }
@@ -284,6 +302,7 @@ static void assess_node(const struct controller *c, int node, struct controller_
     if (group_is_witnessed(g, node) && g->rules.n_fences > 0) {
         add_finding(service, SERVICE_IN_DOUBT, "Only other nodes reach %s", n->name);
     }
+    assess_links(g, service);
     assess_probes(c, true, service);
     has_requirements = service->level == SERVICE_UP;
     for (int i = 0; i < group_count_judged(&g->rules); i++) {

@@ -46,6 +46,7 @@ enum group_probe_role {
     GROUP_ROLE_HEARTBEAT, /* probe.heartbeat, probe.ping of the node */
     GROUP_ROLE_UPLINK,    /* probe.uplink */
     GROUP_ROLE_GATEWAY,   /* probe.gateway */
+    GROUP_ROLE_CARRIER,   /* probe.carrier */
     GROUP_ROLE_DISK,      /* probe.disk */
     GROUP_ROLE_CLOCK,     /* probe.clock */
     GROUP_ROLE_SHARE,     /* probe.share */

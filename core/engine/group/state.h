@@ -47,7 +47,7 @@ struct group_resource_status {
     bool package_lock;   /* a package manager is at work on the node */
     bool crashed;        /* it ended uncleanly, and not by a stop job */
     bool lost_processes; /* an active unit has no processes any more */
-    bool unready;        /* it could not be started on this node */
+    bool unready;        /* it could not be started on this node; an address: reached there */
     bool outside;        /* the resource is stopped; the state is that of the service on its port */
     int restarts;        /* running count of automatic restarts by systemd or Windows */
     int64_t start_id;    /* changes with each start; 0: unknown */

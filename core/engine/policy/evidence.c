@@ -189,6 +189,24 @@ static int has_busy_server(lua_State *L)
     return 1;
 }
 
+void policy_mark_address_reached(struct policy *policy)
+{
+    policy->has_reached_address = true;
+}
+
+bool policy_has_reached_address(const struct policy *policy)
+{
+    return policy->has_reached_address;
+}
+
+/* Implements has_reached_address(). [-0, +1] */
+static int has_reached_address(lua_State *L)
+{
+    memo_mark_uncacheable(host_get_policy(L));
+    lua_pushboolean(L, host_get_policy(L)->has_reached_address);
+    return 1;
+}
+
 /* Returns the resource of the arguments (node, index), and records the read. [-0, +0] MAY_THROW */
 static const struct group_resource *check_resource(lua_State *L)
 {
@@ -299,6 +317,7 @@ void evidence_register_functions(lua_State *L)
         {"count_invented", count_invented},
         {"keep_off", keep_off},
         {"has_busy_server", has_busy_server},
+        {"has_reached_address", has_reached_address},
         {"other_groups_on", other_groups_on},
         {NULL, NULL},
     };

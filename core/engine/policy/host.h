@@ -339,6 +339,7 @@ struct policy {
     struct host_memo *memo; /* cached result of each health, guard and `when` function per node */
     struct host_report *report; /* one for each node */
     uint64_t memo_generation;   /* incrementing this invalidates all cached policy results */
+    bool has_reached_address;   /* see policy_mark_address_reached */
     uint32_t pure_probes;       /* bit mask of the probes that change no Lua state */
     bool only_ports; /* for lint: a status check said "stopped" after testing only ports */
 

@@ -352,6 +352,11 @@ bool policy_is_housekeeping_due(const struct policy *policy, int node);
 
 /* Records the result of a command on `node`. The commands of scripts are recorded already. */
 void policy_record_answer(struct policy *policy, int node, const struct world_result *result);
+
+/* Records that the floating address has answered the controller itself. Until then, the controller
+ * is taken to be in another network; see lua/runtime/witness.lua. */
+void policy_mark_address_reached(struct policy *policy);
+bool policy_has_reached_address(const struct policy *policy);
 /* Fills in when the node's login last answered, even to a status check that is still running. */
 void policy_get_answers(const struct policy *policy, int node, struct group_answers *answers);
 

@@ -363,17 +363,16 @@ static void read_address_request(lua_State *L, int index, struct world_request *
     request->u.address.op =
         (enum world_address_op)get_choice_field(L, index, "op", ops, WORLD_ADDRESS_PRESENT);
     request->u.address.node = read_node_name(L, index);
-    request->u.address.interface = get_string_field(L, index, "interface", site->interface);
+    request->u.address.interface =
+        get_string_field(L, index, "interface", site->interface != NULL ? site->interface : "");
     request->shared = get_boolean_field(L, index, "per_server", false);
     request->u.address.label = get_string_field(L, index, "label", NULL);
     request->u.address.address = get_string_field(L, index, "address", site->floating);
     if (request->u.address.node == NULL) {
         host_raise_error(L, "an address request must name a node");
     }
-    if (request->u.address.interface == NULL || request->u.address.address == NULL) {
-        host_raise_error(
-            L, "address must be given %s = \"…\"",
-            request->u.address.interface == NULL ? "interface" : "address");
+    if (request->u.address.address == NULL) {
+        host_raise_error(L, "address must be given address = \"…\"");
     }
 }
 

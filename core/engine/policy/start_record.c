@@ -69,6 +69,7 @@ static int set_pending(lua_State *L)
     text_copy(policy->pending, sizeof policy->pending, luaL_checkstring(L, 1));
     text_repair_utf8(policy->pending);
     if (lua_toboolean(L, 2)) {
+        policy->has_reached_address = false;
         probes_rebuild_floating(L);
     }
     return 0;

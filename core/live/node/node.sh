@@ -423,6 +423,45 @@ find_address() {
     [ -n "$found" ] || return 3
 }
 
+# Sets $interface to the one with the narrowest subnet that contains $address, or to nothing. ip does the arithmetic: an
+# address with the prefix length N contains $address if it is listed for $address/N.
+find_subnet() {
+    interface='' longest=0 tried=' ' kind=inet
+    case $address in *:*) kind=inet6 ;; esac
+    run_ip address show scope global || return 1
+    IFS=$NL
+    # shellcheck disable=SC2086  # split into lines
+    set -- $found
+    unset IFS
+    for entry; do
+        case $entry in *" $kind "*/*) ;; *) continue ;; esac
+        prefix_length=${entry#*/}
+        prefix_length=${prefix_length%% *}
+        case $tried in *" $prefix_length "*) continue ;; esac
+        tried="$tried$prefix_length "
+        [ "$prefix_length" -gt "$longest" ] || continue
+        run_ip address show to "$address/$prefix_length" || return 1
+        case $found in *"/$prefix_length "*) ;; *) continue ;; esac
+        found=$NL${found%%"/$prefix_length "*}
+        found=${found##*"$NL"}
+        interface=${found#*: } longest=$prefix_length
+        interface=${interface%%[ @]*}
+    done
+}
+
+# Fills an empty $interface with the one that has $address, or else with the one of its subnet.
+choose_interface() {
+    [ -z "$interface" ] || return 0
+    if find_address; then
+        interface=$output
+    else
+        find_subnet
+    fi
+    [ -z "$interface" ] || return 0
+    echo "no interface is in the subnet of $address" >&2
+    return 1
+}
+
 announce_address() {
     if [ "$helpers" = started ]; then
         echo "$interface $address" >&9
@@ -447,6 +486,7 @@ add_to_interface() {
 
 # Adds and announces an address.
 add_address() {
+    choose_interface || return 3
     find_address
     if [ "$output" != "${interface%%:*}" ]; then
         add_to_interface || return 3
@@ -492,11 +532,26 @@ delete_address() {
     return 3
 }
 
-has_carrier() { read -r carrier 2>/dev/null <"$1/carrier" && [ "$carrier" = 1 ]; }
+# has_carrier DIRECTORY: takes an interface in /sys/class/net. One of the interfaces below it must have a carrier too,
+# because a bond without link monitoring keeps its own.
+has_carrier() {
+    read -r carrier 2>/dev/null <"$1/carrier" || return
+    [ "$carrier" = 1 ] || return
+    set -- "$1"/lower_*
+    [ -e "$1" ] || return 0
+    for lower; do
+        if has_carrier "$lower"; then
+            return 0
+        fi
+    done
+    return 1
+}
 
 # Sets $output to the MAC address of another machine that uses $address. Exit codes are ignored, because they differ
 # between versions of arping. Replies from the node's own interfaces are skipped.
 check_address_unique() {
+    choose_interface || return
+    output=
     link=/sys/class/net/${interface%%:*}
     if [ -e "$link" ] && ! has_carrier "$link"; then
         echo "can't check for an address conflict on $interface: it has no carrier" >&2
@@ -521,21 +576,44 @@ check_address_unique() {
     done
 }
 
-# Checks whether the node has $address. If it could not serve it either, sets $output to "no interface" or "no link".
-check_address_present() {
-    find_address
-    set -- $? "${interface%%:*}"
-    [ "$1" = 3 ] || return "$1"
-    if [ ! -d "/proc/sys/net/ipv4/conf/$2" ]; then
-        ip link show dev "$2" >/dev/null 2>&1 || output='no interface'
+# Sets $obstacle if clients can't reach the interface $1: to "no interface", or to "no link" and its name.
+check_link() {
+    obstacle=
+    if [ -z "$1" ]; then
+        obstacle='no interface'
+    elif [ -e "/sys/class/net/$1" ]; then
+        has_carrier "/sys/class/net/$1" || obstacle="no link $1"
+    elif link=$(ip -o link show dev "$1" 2>/dev/null); then
+        case $link in *LOWER_UP*) ;; *) obstacle="no link $1" ;; esac
+    else
+        obstacle='no interface'
     fi
-    if read -r operstate 2>/dev/null <"/sys/class/net/$2/operstate"; then
-        case $operstate in down | lowerlayerdown) output='no link' ;; esac
-    fi
-    return 3
 }
 
-# manage_address OPERATION CIDR INTERFACE [LABEL]
+# Checks whether the node has $address, and sets $obstacle for the interface that has it or would get it.
+check_address_present() {
+    obstacle=
+    find_address
+    case $? in
+    0) check_link "$output" ;;
+    3)
+        [ -n "$interface" ] || find_subnet || return 1
+        check_link "${interface%%:*}"
+        return 3
+        ;;
+    *) return 1 ;;
+    esac
+}
+
+# Like check_address_present, with the obstacle as the first line of $output.
+report_address() {
+    check_address_present
+    set -- $?
+    output=${obstacle:+$obstacle$NL}$output
+    return "$1"
+}
+
+# manage_address OPERATION CIDR INTERFACE [LABEL]: INTERFACE may be empty.
 manage_address() {
     cidr=$2 address=${2%/*} interface=$3 label=${4:-} family=4 tool=arping
     case $address in *:*) family=6 tool=ndptool ;; esac
@@ -544,8 +622,8 @@ manage_address() {
         return 1
     fi
     case $1 in
-    present) check_address_present ;;
-    announce) find_address && announce_address ;;
+    present) report_address ;;
+    announce) find_address && choose_interface && announce_address ;;
     add) add_address ;;
     delete) delete_address ;;
     unique) check_address_unique ;;
@@ -776,7 +854,7 @@ read_address_lines() {
         3) ;;
         *) return 1 ;;
         esac
-        address_lines="$address_lines$NL$word ${output:-no}"
+        address_lines="$address_lines$NL$word ${obstacle:+$obstacle, }${output:-no}"
     done
     addresses_for="$1 $listing"
 }
@@ -799,7 +877,7 @@ has_files() {
 #   permit=GROUP          the node has the permit
 #   files=UNIT            that shutdown unit has run its stop list or is stopped, or a file of its group is missing
 #   port=N                the listeners
-#   ip=ADDRESS@INTERFACE  "yes" and where it is, "no", "no interface" or "no link"
+#   ip=ADDRESS@INTERFACE  "yes" and where it is, or "no"; an obstacle of check_link comes first
 #
 # For one group on an idle node this function starts no process.
 read_fingerprint() {

@@ -371,11 +371,13 @@ static bool call_start(
     text_copy(call->job.group, sizeof call->job.group, group->name);
     text_copy(call->job.node, sizeof call->job.node, node->name);
     if (wanted->kind == WORLD_ADDRESS) {
-        const char *cidr = wanted->u.address.address;
+        const char *cidr = wanted->u.address.address, *interface = wanted->u.address.interface;
 
         call->address.op = wanted->u.address.op;
         snprintf(call->address.ip, sizeof call->address.ip, "%.*s", (int)strcspn(cidr, "/"), cidr);
-        text_copy(call->address.interface, IF_NAMESIZE, wanted->u.address.interface);
+        text_copy(
+            call->address.interface, IF_NAMESIZE,
+            interface[0] != '\0' ? interface : "an interface");
     } else if (wanted->kind == WORLD_FENCING_TOKEN) {
         call->epoch = wanted->u.fencing_token.epoch;
         call->job.urgent = wanted->u.fencing_token.op != WORLD_FENCING_TOKEN_READ;

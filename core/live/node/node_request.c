@@ -123,7 +123,7 @@ static enum baton_err build_address_request(
     if (!is_cidr(address)) {
         return baton_fail(error, BATON_INVALID, "\"%.100s\" is not an address", address);
     }
-    if (!is_interface_name(name)) {
+    if (name[0] != '\0' && !is_interface_name(name)) {
         return baton_fail(error, BATON_INVALID, "\"%.100s\" is not a valid interface name", name);
     }
     if (label != NULL && !is_interface_name(label)) {

@@ -1,5 +1,6 @@
 #include "base/text.h"
 #include "live/curl.h"
+#include "live/probe/tcp_client.h"
 #include "live/request.h"
 #include "live/secret.h"
 
@@ -66,7 +67,7 @@ static void on_transfer_done(struct curl_transfer *transfer, CURLcode code)
 
     curl_easy_getinfo(http->transfer.easy, CURLINFO_OS_ERRNO, &error);
     result.refused = code == CURLE_COULDNT_CONNECT && error == ECONNREFUSED;
-    result.unreachable = code == CURLE_COULDNT_CONNECT && error == EHOSTUNREACH;
+    result.unreachable = code == CURLE_COULDNT_CONNECT && tcp_client_is_unreachable((int)error);
     secrets_redact(http->secrets, http->transfer.body, http->transfer.body_len);
     curl_easy_getinfo(transfer->easy, CURLINFO_RESPONSE_CODE, &status);
     if (status > 0) {

@@ -477,8 +477,12 @@ static void report_tls_error(struct probe *probe, CURLcode code)
 {
     char why[320];
     enum world_outcome outcome = curl_transfer_classify(&probe->transfer, code, why, sizeof why);
+    long error = 0;
 
-    if (is_rate_limited(probe->banner)) {
+    curl_easy_getinfo(probe->transfer.easy, CURLINFO_OS_ERRNO, &error);
+    if (code == CURLE_COULDNT_CONNECT && tcp_client_is_unreachable((int)error)) {
+        tcp_client_fail_request(&probe->head, (int)error);
+    } else if (is_rate_limited(probe->banner)) {
         report_success(probe);
     } else if (probe->banner[0] == 0 || outcome == WORLD_UNKNOWN) {
         live_request_end_printf(&probe->head, outcome, probe->code, "%s", why);

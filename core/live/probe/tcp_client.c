@@ -27,6 +27,11 @@ enum world_outcome tcp_client_classify(int error)
     }
 }
 
+bool tcp_client_is_unreachable(int error)
+{
+    return error == EHOSTUNREACH || error == ENETUNREACH;
+}
+
 const char *tcp_client_strerror(int error)
 {
     static char text[160];
@@ -66,7 +71,7 @@ void tcp_client_fail_request(struct live_request *request, int error)
         .code = -1,
         .detail = tcp_client_strerror(error),
         .refused = error == ECONNREFUSED,
-        .unreachable = error == EHOSTUNREACH,
+        .unreachable = tcp_client_is_unreachable(error),
     };
 
     live_request_end(request, &result);

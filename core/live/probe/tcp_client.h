@@ -45,6 +45,8 @@ bool tcp_client_monitor(int fd);
 /* Maps an errno to an outcome: WORLD_FAIL if the remote host or the network refused or timed out,
  * WORLD_UNKNOWN for a local error, such as no route, descriptor or port. */
 enum world_outcome tcp_client_classify(int error);
+/* Returns true for the errno of a connection that has not reached its host; see world_result. */
+bool tcp_client_is_unreachable(int error);
 
 /* Ends the request with the outcome and the message for the errno `error`. */
 void tcp_client_fail_request(struct live_request *request, int error);

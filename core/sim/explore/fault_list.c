@@ -207,6 +207,11 @@ static void add_command_fault(
     }
 }
 
+static bool has_linux_address(const struct sim *sim)
+{
+    return sim->n_addresses > 0 && sim->node[0].system != SIM_WINDOWS;
+}
+
 static void add_faults_of_kind(
     struct fault_list *fault_list, const struct player *player, const struct fault_spec *spec)
 {
@@ -215,8 +220,8 @@ static void add_faults_of_kind(
     int i;
 
     switch (sim_fault_definition(spec->kind)->shape) {
-    case SIM_SHAPE_ADDRESS: /* Without an interface (Windows NLB), ARP can't miss a move. */
-        if (spec->kind != SIM_MISS_ADDRESS || site->interface != NULL) {
+    case SIM_SHAPE_ADDRESS: /* With Windows NLB, which has no interface, ARP can't miss a move. */
+        if (spec->kind != SIM_MISS_ADDRESS || site->interface != NULL || has_linux_address(sim)) {
             add_fault(fault_list, spec, SIM_NOWHERE, "");
         }
         break;
@@ -514,6 +519,9 @@ static void add_story_actions(struct fault_list *fault_list, struct player *play
     simulate_action(player, SEQUENCE_ONE, NULL);
     for (size_t i = 0; i < sizeof story_specs / sizeof story_specs[0]; i++) {
         add_faults_of_kind(fault_list, player, &story_specs[i]);
+    }
+    if (has_linux_address(run_get_sim(player->run))) {
+        add_faults_of_kind(fault_list, player, &(struct fault_spec){SIM_LOSE_CARRIER, 0});
     }
     for (int i = 0; i < site->n_nodes; i++) {
         add_operator_command(fault_list, GROUP_CMD_MAINTENANCE, i);

@@ -57,6 +57,7 @@ static bool is_common(const struct scenario_action *action)
     case SIM_HANG:
     case SIM_SHUT_DOWN:
     case SIM_UNPLUG:
+    case SIM_LOSE_CARRIER:
     case SIM_CUT:
     case SIM_LOSE_SHARE:
     case SIM_CRASH_SERVICE:

@@ -187,6 +187,7 @@ static void check_futile_move(struct promise *p, const struct promise_move *move
 {
     const struct promise_node *from = &p->node[move->from];
     bool has_own_fault = p->sim->node[move->from].disk_full ||
+                         p->sim->node[move->from].lacks_carrier ||
                          !ability_is_link_clean(p->sim, SIM_NODE + move->from, SIM_GATEWAY);
     bool accepts = from->can.accepts && has_probe(p, GROUP_ROLE_NONE, true);
 

@@ -289,7 +289,8 @@ static bool is_outage_visible(const struct promise *p, bool by_any_check)
     if (!server->on || server->hung || p->sim->unplugged[SIM_NODE + owner]) {
         return n->silent.holds;
     }
-    return n->reachable.holds && (has_failed_status || has_failed_probe(p, owner, by_any_check));
+    return n->reachable.holds &&
+           (has_failed_status || server->lacks_carrier || has_failed_probe(p, owner, by_any_check));
 }
 
 /* The services that run on all nodes are requirements only if more than addresses move. */

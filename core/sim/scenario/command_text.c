@@ -137,7 +137,7 @@ static void append_argv(struct line *line, const char *const *argv)
 
 static void append_address_command(struct line *line, const struct world_request *request)
 {
-    const char *full = request->u.address.address, *interface = request->u.address.interface;
+    const char *full = request->u.address.address, *interface = sim_name_interface(request);
     char address[GROUP_NAME_MAX];
 
     snprintf(address, sizeof address, "%.*s", (int)strcspn(full, "/"), full);

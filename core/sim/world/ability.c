@@ -76,7 +76,8 @@ static void assess_server(const struct sim *sim, int node, struct ability *a)
     a->is_silent = !is_awake || !model_is_link_up(sim, controller, place);
     a->has_share = !sim->needs_share || (reaches_share && model_is_share_usable(sim, node));
     a->lacks_gateway = !sim->unplugged[place] && !model_is_link_up(sim, place, SIM_GATEWAY);
-    a->has_defect = at->shuts_down || at->disk_full || at->disk_hangs || !a->has_share;
+    a->has_defect =
+        at->shuts_down || at->disk_full || at->disk_hangs || at->lacks_carrier || !a->has_share;
     a->has_job = at->packages_locked || sim->now_ms < at->upgrade_ms;
     a->can_stop = a->is_reachable && reaches_share && !has_command_fault(sim, node);
     a->can_start = a->can_stop && !a->has_defect && has_ports && has_requirements &&

@@ -117,8 +117,9 @@ static bool can_answer_client(const struct sim *sim, int node)
         (at->share == SIM_SHARE_GONE || !model_is_link_up(sim, SIM_NODE + node, SIM_SHARE))) {
         return false;
     }
-    return !at->disk_hangs && !at->disk_full && sim_is_node_serving(sim, node) &&
-           model_is_link_up(sim, SIM_CLIENT, SIM_NODE + node) && is_client_link_usable(sim, node);
+    return !at->disk_hangs && !at->disk_full && !at->lacks_carrier &&
+           sim_is_node_serving(sim, node) && model_is_link_up(sim, SIM_CLIENT, SIM_NODE + node) &&
+           is_client_link_usable(sim, node);
 }
 
 static bool is_client_served(const struct sim *sim)

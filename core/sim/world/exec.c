@@ -451,7 +451,7 @@ static bool is_arp_answered(struct sim *sim, struct event *event, const char *re
 
         for (int j = 0; i != event->node && j < other->n_resources; j++) {
             if (other->resource[j].up && strcmp(other->resource[j].name, resource) == 0) {
-                bool answers = can_reach_node(sim, event, i);
+                bool answers = !other->lacks_carrier && can_reach_node(sim, event, i);
 
                 other->arp_reply_lost = !answers;
                 has_reply = has_reply || answers;
@@ -480,7 +480,7 @@ static bool query_facts(
         status_build_output(sim, event);
     } else if (strcmp(action, "fingerprint") == 0) {
         fingerprint_build_output(sim, event);
-    } else if (strncmp(action, "connect:", 8) == 0) {
+    } else if (strncmp(action, "connect:", 8) == 0 || strncmp(action, "page:", 5) == 0) {
         sim_request_connect(sim, event);
     } else if (verb != NULL && strcmp(verb, "listener") == 0) {
         status_identify_listener(sim, event, resource);
@@ -510,6 +510,10 @@ static void evaluate_query(struct sim *sim, struct event *event)
             return;
         }
     } else if (sim_is_address_resource(resource) && strcmp(verb, "free") == 0) {
+        if (event->node != GROUP_NOBODY && sim->node[event->node].lacks_carrier) {
+            sim_response_set_result(event, END_UNKNOWN_TEXT, "the interface has no carrier");
+            return;
+        }
         yes = (sim->models_arp && event->node != GROUP_NOBODY &&
                is_arp_answered(sim, event, resource)) ||
               is_address_stolen(sim, resource);

@@ -112,6 +112,9 @@ static const char *find_state(struct sim *sim, int node, const char *key, const 
         }
         return at->lacks_files ? "missing" : NULL;
     }
+    if (is_key(key, "ip") && at->lacks_carrier) {
+        return has_address(sim, node, value) ? "no link, yes" : "no link, no";
+    }
     if (is_key(key, "ip")) {
         return has_address(sim, node, value) ? "yes" : "no";
     }

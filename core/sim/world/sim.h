@@ -13,6 +13,7 @@
  * a node that is off or hung does not respond, a stopped service refuses connections, a hung
  * service does not respond, and a floating address leads to the node that added it last. A
  * well-known port (ports.c) belongs to its service alone; all other ports belong to every service.
+ * A controller that is cut off from the client is in another network than the floating addresses.
  *
  * A command takes effect when it ends, and its response is sent afterwards: if only the return path
  * is cut, the command succeeds and the caller never learns that. A command keeps running when the
@@ -59,6 +60,12 @@ static inline int64_t sim_max_ms(int64_t a_ms, int64_t b_ms)
     return a_ms > b_ms ? a_ms : b_ms;
 }
 
+/* Returns the interface of an address request, or a placeholder if the node would find it. */
+static inline const char *sim_name_interface(const struct world_request *request)
+{
+    return request->u.address.interface[0] != '\0' ? request->u.address.interface : "INTERFACE";
+}
+
 /* ---- Places and links ------------------------------------------------------------------ */
 
 enum sim_place {
@@ -99,6 +106,8 @@ enum sim_fault_kind {
     SIM_RECOVER,        /* a node boots or resumes; its disk and login work again */
     SIM_UNPLUG,         /* all links of a node or the controller are cut */
     SIM_PLUG_IN,
+    SIM_LOSE_CARRIER, /* on the interface of the floating addresses; the login uses another one */
+    SIM_RESTORE_CARRIER,
     SIM_RESCUE, /* a person runs `baton-node rescue` on a node */
     SIM_CRASH_SERVICE,
     SIM_HANG_SERVICE,      /* a service accepts connections, but never responds */
@@ -163,7 +172,7 @@ enum sim_fault_kind {
     SIM_RESTORE_STORE_LATE, /* etcd is back; leases that ran out meanwhile expire at once */
     SIM_ROLL_BACK_STORE,    /* etcd reverts to its state before ownership was last granted */
 };
-#define SIM_FAULTS          77
+#define SIM_FAULTS          79
 #define SIM_SLOW_SERVICE_MS 10000 /* typical delay if a name server is down */
 
 struct sim_fault {
@@ -341,12 +350,13 @@ struct sim_node {
     bool disk_hangs, disk_full, locked; /* node faults until SIM_RECOVER; locked: refuses logins */
     bool blocks_login;                  /* see SIM_BLOCK_LOGIN; implies `locked` */
     bool hides_ports, ports_occupied;   /* likewise */
-    bool packages_locked;               /* likewise */
-    int64_t upgrade_ms;                 /* a package upgrade runs until this time */
-    int reloads;                        /* number of times that systemd has reloaded its units */
-    bool reloaded, lacks_files;         /* since Baton installed its files: a reload; a boot */
-    bool has_permit;                    /* people can start a unit of the group */
-    bool has_gained;                    /* on_gain has run since the boot and the last on_loss */
+    bool lacks_carrier;
+    bool packages_locked;       /* likewise */
+    int64_t upgrade_ms;         /* a package upgrade runs until this time */
+    int reloads;                /* number of times that systemd has reloaded its units */
+    bool reloaded, lacks_files; /* since Baton installed its files: a reload; a boot */
+    bool has_permit;            /* people can start a unit of the group */
+    bool has_gained;            /* on_gain has run since the boot and the last on_loss */
     int noted_boot; /* 1 + the boot whose clean shutdown is noted on the share; 0: none */
     enum sim_share share;
     enum sim_system system;    /* operating system; programs for the other system fail */

@@ -8,8 +8,21 @@
 
 /* ---- Probes -------------------------------------------------------------------------------- */
 
-/* Returns the host with this name or IP address; SIM_NOWHERE for a floating IP that no node has. */
-static int find_host(const struct sim *sim, const char *host, size_t len)
+/* Returns true if `from` and the node that has a floating address are linked in its network. */
+static bool is_address_reachable(const struct sim *sim, int from, int node)
+{
+    if (from == SIM_NODE + node) {
+        return true;
+    }
+    bool is_linked = from < SIM_NODE ? model_is_link_up(sim, from, SIM_CLIENT)
+                                     : !sim->node[from - SIM_NODE].lacks_carrier;
+
+    return is_linked && !sim->node[node].lacks_carrier;
+}
+
+/* Returns the host with this name or IP address; SIM_NOWHERE for a floating IP that no node has, or
+ * that `from` can't reach. */
+static int find_host(const struct sim *sim, int from, const char *host, size_t len)
 {
     int i;
 
@@ -25,7 +38,7 @@ static int find_host(const struct sim *sim, const char *host, size_t len)
     if (i >= 0) {
         i = availability_route_address(sim, &sim->address[i]);
         if (i != GROUP_NOBODY) {
-            return SIM_NODE + i;
+            return is_address_reachable(sim, from, i) ? SIM_NODE + i : SIM_NOWHERE;
         }
         return availability_count_replaced(sim) > 0 ? SIM_GATEWAY : SIM_NOWHERE;
     }
@@ -52,8 +65,9 @@ static enum event_end connect_result(const struct sim *sim, int place, int port,
 void sim_request_connect(struct sim *sim, struct event *event)
 {
     char *host;
-    int port = (int)strtol(event->payload->action + strlen("connect:"), &host, 10);
-    int place = *host == ':' ? find_host(sim, host + 1, strlen(host + 1)) : SIM_NOWHERE;
+    int port = (int)strtol(strchr(event->payload->action, ':') + 1, &host, 10);
+    int place = *host == ':' ? find_host(sim, event->to, host + 1, strlen(host + 1)) : SIM_NOWHERE;
+    bool is_slow, wants_page = strncmp(event->payload->action, "page:", 5) == 0;
 
     if (place < SIM_NODE || model_is_host_unresponsive(sim, place) ||
         !model_is_link_up(sim, event->to, place)) {
@@ -61,7 +75,8 @@ void sim_request_connect(struct sim *sim, struct event *event)
         event->code = 4;
     } else if (
         connect_result(sim, place, port, false) != END_ANSWERED ||
-        sim->node[place - SIM_NODE].disk_hangs) {
+        sim->node[place - SIM_NODE].disk_hangs ||
+        (wants_page && ports_is_service_broken(sim, place - SIM_NODE, port, &is_slow))) {
         event->code = 1;
     }
     event->end = event->code == 0 ? END_DONE : END_NO;
@@ -79,7 +94,7 @@ static void start_port_probe(
 {
     bool connect_only = depth == WANTS_CONNECTION;
     int64_t delay_ms = sim->probe_ms;
-    int place = find_host(sim, host, len);
+    int place = find_host(sim, event->from, host, len);
 
     event->kind = EVENT_PROBE;
     event->to = (int8_t)(place == SIM_NOWHERE ? event->from : place);
@@ -152,7 +167,7 @@ static void start_tcp_probe(
 static void start_ping(struct sim *sim, struct event *event, const char *host)
 {
     int64_t span_ms = event->deadline_ms - sim->now_ms;
-    int place = find_host(sim, host, strlen(host)), i;
+    int place = find_host(sim, event->from, host, strlen(host)), i;
 
     event->kind = EVENT_PROBE;
     event->to = (int8_t)(place == SIM_NOWHERE ? event->from : place);
@@ -372,7 +387,7 @@ static void start_address_request(
     struct sim *sim, struct event *event, const struct world_request *request)
 {
     static const char *const verb[] = {"add", "delete", "up", "announce", "free"};
-    const char *address = request->u.address.address, *interface = request->u.address.interface;
+    const char *address = request->u.address.address, *interface = sim_name_interface(request);
     size_t len = strlen(address) + strlen(interface) + 2;
     int which = model_find_address(sim, address, strcspn(address, "/"));
     char action[SIM_NAME_MAX + 16];

@@ -163,6 +163,11 @@ static const char *get_http_body(const struct event *event)
     return event->end == END_NO ? "no" : "";
 }
 
+static bool lacks_carrier(const struct sim *sim, int node)
+{
+    return node != GROUP_NOBODY && sim->node[node].lacks_carrier;
+}
+
 /* Frees the event, and passes its result to the request's callback, if there is one. */
 static void complete_request(struct sim *sim, struct event *ending)
 {
@@ -188,6 +193,9 @@ static void complete_request(struct sim *sim, struct event *ending)
             result.out = event.payload->out;
             result.out_len = strlen(result.out);
             exclusion_mark_seen(sim, event.node, event.payload->reported);
+        } else if (event.kind == EVENT_ADDRESS && lacks_carrier(sim, event.node)) {
+            result.out = "no link eth0"; /* as check_link in node.sh */
+            result.out_len = strlen(result.out);
         } else if (event.kind == EVENT_STORE) {
             result.answer = &event.payload->answer;
         } else if (event.kind == EVENT_FENCING_TOKEN) {
@@ -210,9 +218,7 @@ void sim_response_set_result(struct event *event, enum event_end end, const char
     va_list args;
 
     event->end = (uint8_t)end;
-    if (event->payload->text == NULL) {
-        event->payload->text = memory_calloc(1, GROUP_TEXT_MAX);
-    }
+    event->payload->text = memory_resize(event->payload->text, GROUP_TEXT_MAX);
     va_start(args, format);
     vsnprintf(event->payload->text, GROUP_TEXT_MAX, format, args);
     va_end(args);

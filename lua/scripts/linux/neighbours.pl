@@ -184,10 +184,24 @@ sub read_replies {
     return \%replies;
 }
 
-# Selects the address of a word "ip=ADDRESS@INTERFACE". Returns whether this node has it, on a link that is up.
+# Returns the name of the interface that has the address, or "".
+sub find_interface {
+    my ($text) = @_;
+    $is_ipv6 = $text =~ /:/;
+    $dumps{$is_ipv6} //= dump_addresses();
+    # IFA_ADDRESS
+    my $attribute = pack_attribute(1, parse_address($text));
+    my ($message) = grep { index($_, $attribute) >= 0 } @{$dumps{$is_ipv6}} or return "";
+    my $request = pack "x16 L x20", unpack "x20 L", $message;
+    # AF_INET, SOCK_DGRAM; SIOCGIFNAME
+    socket my $socket, 2, 2, 0;
+    return ioctl($socket, 0x8910, $request) ? unpack "Z16", $request : "";
+}
+
+# Selects the address of a word "ip=ADDRESS@[INTERFACE]". Returns whether this node has it, on a link that is up.
 sub open_word {
-    my ($address, $name) = $_[0] =~ /^ip=(.+)@(.+)/ or return;
-    open_interface($name, $address) or return;
+    my ($address, $name) = $_[0] =~ /^ip=(.+)@(.*)/ or return;
+    open_interface($name || find_interface($address), $address) or return;
     # SIOCGIFFLAGS, IFF_RUNNING
     my $is_running = unpack("S", read_interface(0x8913)) & 0x40;
     return $is_running && find_address();

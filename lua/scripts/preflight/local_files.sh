@@ -1,6 +1,7 @@
 # shellcheck shell=sh
 # Follows processes.sh. Prints the first files that the services $1 have open for writing, and that stay on this server.
-# The lines of $2 are the directories that move with the service, and those of $3 further paths to leave out.
+# The lines of $2 are the directories that move with the service, and those of $3 further paths to leave out. Exits
+# with 3 if the services have no process, or this user can't see their files.
 
 # Prints the paths on stdin, and where their links lead.
 resolve_paths() { grep . | while IFS= read -r path; do printf '%s\n' "$path" && readlink -f "$path"; done; }
@@ -32,6 +33,8 @@ list_moving_devices() {
     printf '%s\n' "$1" | grep . | xargs -r -d '\n' stat -L -c %d | grep -vxF "$(stat -L -c %d / /var/lib)"
 } 2>/dev/null
 
+first=$(list_processes "$1" | head -n 1)
+[ -r "/proc/${first:-none}/fd" ] || exit 3
 SKIPPED=$(
     printf '%s\n' "$2" "$3" | resolve_paths
     findmnt -ln -o TARGET -t nfs,nfs4,cifs,smb3,ceph,fuse.glusterfs,gfs2,ocfs2

@@ -1,18 +1,33 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2016  # for bash
 # Connects to the port $2 of the address $1. Sends the printf format $3, and reads $4 bytes, which must begin with $5.
-# Exits with 4 if there is no connection within 2 s.
-output=$(timeout 2 bash -c '
+# Exits with 4 if it does not reach the address within $6 seconds, and with 5 if the answer takes longer.
+output=$(timeout "$6" bash -c '
     exec 3<>"/dev/tcp/$0/$1" || exit
-    printf connected
+    echo connected
     printf "$2" >&3 || exit
     if [ "$3" = 0 ]; then
         exit 0
     fi
     IFS= read -r -N "$3" answer <&3 || exit
-    [[ $answer == "$4"* ]]' "$@")
-code=$?
-if [ $code = 124 ] && [ -z "$output" ]; then
-    exit 4
-fi
-[ $code = 0 ]
+    [[ $answer == "$4"* ]]' "$@" 2>&1)
+case $?:$output in
+0:*) ;;
+124: | *'No route to host' | *'Network is unreachable') exit 4 ;;
+124:*)
+    echo "no answer within $6 s" >&2
+    exit 5
+    ;;
+127:*)
+    echo 'bash or timeout is not installed' >&2
+    exit 127
+    ;;
+*:connected*)
+    echo 'a wrong answer, or none' >&2
+    exit 1
+    ;;
+*)
+    printf '%s\n' "${output##*: }" >&2
+    exit 1
+    ;;
+esac

@@ -5,7 +5,14 @@ for program in /usr/lib/postgresql/*/bin/pg_isready /usr/pgsql-*/bin/pg_isready 
     [ ! -x "$program" ] || break
 done
 "$program" --quiet --host="$1" --port="$2" --dbname=postgres 2>/dev/null
-if [ $? = 1 ]; then
+case $? in
+0) ;;
+1)
     echo 'PostgreSQL refuses all logins, as in a recovery. Baton does not restart it; see its log' >&2
     exit 1
-fi
+    ;;
+*)
+    echo "pg_isready is missing, or gets no answer in $1" >&2
+    exit 127
+    ;;
+esac

@@ -14,8 +14,17 @@ warn() {
 
 has_address() { [ -n "$(ip -o address show to "${1%/*}")" ]; }
 
-# check_address CIDR INTERFACE: fails if another machine answers for the address.
+# find_interface CIDR: prints the interface with the narrowest subnet that contains the address.
+find_interface() {
+    for length in $(ip -o address show scope global | sed 's,^[^/]*/,,; s, .*,,' | sort -nru); do
+        ip -o address show to "${1%/*}/$length" 2>/dev/null | grep -F "/$length "
+    done | awk '{ print $2; exit }'
+}
+
+# check_address CIDR [INTERFACE]: fails if another machine answers for the address.
 check_address() {
+    set -- "$1" "${2:-$(find_interface "$1")}"
+    [ -n "$2" ] || fail "no interface is in the subnet of ${1%/*}. Nothing was started. See: ip address"
     advice="Nothing was started. Stop $group on that server, or switch it off"
     if replies=$(perl -e "$neighbours" probe "$2" "${1%/*}" 2>/dev/null); then
         for mac in $replies; do
@@ -46,6 +55,7 @@ check_share() {
 
 # add_address CIDR INTERFACE LABEL
 add_address() {
+    set -- "$1" "${2:-$(find_interface "$1")}" "$3"
     echo "adding $1"
     if ! has_address "$1"; then
         case $1 in

@@ -718,9 +718,7 @@ TEST(each_address_is_checked_at_its_line)
     expect_refused(
         GROUP(SECOND("10.9.0.101/24") "<gateway address='10.9.0.101'/>" POLICY NODES), 2,
         "<gateway> has the floating address");
-    expect_refused(
-        GROUP(SECOND("10.9.0.101/24' interface='eth0") POLICY NODES), 3,
-        "has no interface, but another one has");
+    expect_loads(GROUP(SECOND("10.9.0.101/24' interface='eth0") POLICY NODES));
     expect_refused(
         TOP("<group name='web'>" SECOND("10.9.0.101/24") POLICY NODES
             "</group>\n"

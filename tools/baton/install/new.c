@@ -234,6 +234,7 @@ int new_report_checks(struct wizard *wizard, const json_t *checks)
     static const char *const warnings[] = {
         "announced",
         "source-address",
+        "other-holders",
         "clock",
         "same-software",
         "same-postfix",

@@ -247,7 +247,7 @@ bool new_server_has_ip(const struct new_server *server, const char *ip);
 /* Returns the name of the configured group that has this floating address, or NULL. */
 const char *new_find_address_group(const struct wizard *wizard, const char *address);
 bool new_set_address(struct wizard *wizard, const char *answer);
-/* Fails unless a plain floating address has the same interface on all servers. */
+/* Fails unless a plain floating address has the same interface on all Windows servers. */
 bool new_check_interfaces(struct wizard *wizard);
 
 /* ---- new_disk.c ---- */

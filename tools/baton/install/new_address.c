@@ -162,9 +162,6 @@ bool new_set_address(struct wizard *wizard, const char *answer)
         }
         used = used || wizard->server[i].has_address;
     }
-    if (!wizard->on_windows && !new_check_interfaces(wizard)) {
-        return false;
-    }
     json_object_del(wizard->server->facts, "answers");
     return wizard->has_nlb || used ||
            (new_inspect_server(

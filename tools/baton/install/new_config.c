@@ -143,7 +143,10 @@ static void print_resources(const struct wizard *wizard, FILE *out)
         /* List the IP address first, so that it is up before the service binds to it. */
     } else if (wizard->floating[0] != '\0') {
         fprintf(out, "      <address ip=\"%s/%d\"", wizard->floating, wizard->prefix);
-        new_print_escaped(out, " interface=\"", wizard->interface, "\"/>\n");
+        if (wizard->on_windows) { /* A Linux node finds its interface by the subnet. */
+            new_print_escaped(out, " interface=\"", wizard->interface, "\"");
+        }
+        fputs("/>\n", out);
     }
     if (wizard->shape != NEW_PROXY && !new_uses_nlb_policy(wizard)) {
         print_service(

@@ -2,6 +2,8 @@
  * check that did not pass follow its row. */
 #include "preflight.h"
 
+#include "api/status/problem.h"
+
 #include <string.h>
 
 #define PREFLIGHT_NODES_MAX 16
@@ -11,7 +13,7 @@ struct preflight_grid {
     const json_t *group;
     int n_nodes;
     const char *node[PREFLIGHT_NODES_MAX];
-    int count, ok, fail, unknown;
+    int count, ok, fail, unknown, skipped;
 };
 
 static void fill_grid(struct preflight_grid *grid, const json_t *group)
@@ -29,8 +31,9 @@ static void fill_grid(struct preflight_grid *grid, const json_t *group)
         if (preflight_is_advice(check)) {
             continue;
         }
-        grid->count++;
-        grid->ok += strcmp(outcome, "ok") == 0;
+        grid->count += !json_bool_at(check, "skipped");
+        grid->skipped += json_bool_at(check, "skipped");
+        grid->ok += problem_has_passed(check);
         grid->fail += strcmp(outcome, "fail") == 0;
         grid->unknown += strcmp(outcome, "unknown") == 0;
         while (at < grid->n_nodes && strcmp(grid->node[at], node) != 0) {
@@ -94,6 +97,9 @@ static const char *get_outcome_symbol(const json_t *check)
     if (preflight_is_advice(check)) {
         return "tip";
     }
+    if (json_bool_at(check, "skipped")) {
+        return " - ";
+    }
     if (strcmp(outcome, "ok") == 0) {
         return ansi_is_enabled() ? " ✓ " : "ok ";
     }
@@ -105,8 +111,9 @@ static const char *get_outcome_symbol(const json_t *check)
 
 static const char *get_outcome_colour(const json_t *check)
 {
-    return preflight_is_advice(check) ? ansi_dim()
-                                      : ansi_status_colour(json_text_at(check, "outcome"));
+    return preflight_is_advice(check) || json_bool_at(check, "skipped")
+               ? ansi_dim()
+               : ansi_status_colour(json_text_at(check, "outcome"));
 }
 
 static int get_column_width(const char *head)
@@ -139,7 +146,7 @@ static int get_title_indent(const struct preflight_grid *grid)
 
 static bool is_check_ok(const json_t *check)
 {
-    return check == NULL || strcmp(json_text_at(check, "outcome"), "ok") == 0;
+    return check == NULL || problem_has_passed(check);
 }
 
 /* Returns a check's result text if it passed with the same text on all nodes, else "". */
@@ -225,6 +232,9 @@ static void print_group(const json_t *group)
     }
     if (grid.unknown > 0) {
         printf(", %d unknown", grid.unknown);
+    }
+    if (grid.skipped > 0) {
+        printf(", %d not checked", grid.skipped);
     }
     printf("\n\n" GROUP_HEAD "  ");
     for (node = 0; node < grid.n_nodes; node++) {

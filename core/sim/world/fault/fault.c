@@ -23,6 +23,8 @@ static const struct sim_fault_definition rows[SIM_FAULTS] = {
     { SIM_RECOVER, "recover", SIM_SHAPE_NODE, true, SIM_RECOVER, false, 0, 0 },
     { SIM_UNPLUG, "unplug", SIM_SHAPE_NODE, false, SIM_PLUG_IN, false, 0, 0 },
     { SIM_PLUG_IN, "plug_in", SIM_SHAPE_NODE, true, SIM_PLUG_IN, false, 0, 0 },
+    { SIM_LOSE_CARRIER, "lose_carrier", SIM_SHAPE_NODE, false, SIM_RESTORE_CARRIER, false, 0, 0 },
+    { SIM_RESTORE_CARRIER, "restore_carrier", SIM_SHAPE_NODE, true, SIM_RESTORE_CARRIER, false, 0, 0 },
     { SIM_RESCUE, "rescue", SIM_SHAPE_NODE, false, SIM_RESCUE, false, 0, 0 },
     { SIM_CRASH_SERVICE, "crash_service", SIM_SHAPE_SERVICE, false, SIM_RECOVER_SERVICE, false, 0, 0 },
     { SIM_HANG_SERVICE, "hang_service", SIM_SHAPE_SERVICE, false, SIM_RECOVER_SERVICE, false, 0, 0 },

@@ -76,6 +76,8 @@ static void apply_node_fault(struct sim *sim, const struct sim_fault *fault)
         model_power_off_node(sim, node);
     } else if (fault->kind == SIM_RESCUE) {
         rescue(sim, node);
+    } else if (fault->kind == SIM_LOSE_CARRIER || fault->kind == SIM_RESTORE_CARRIER) {
+        sim->node[node].lacks_carrier = fault->kind == SIM_LOSE_CARRIER;
     } else if (fault->kind == SIM_REPLACE) {
         model_replace_machine(sim, node);
     } else if (fault->kind == SIM_DELAY_WRITES) {

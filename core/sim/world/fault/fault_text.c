@@ -155,6 +155,8 @@ static const struct {
     [SIM_SHUT_DOWN] = {"", " shuts down", NULL},
     [SIM_UNPLUG] = {"", " loses its network", NULL},
     [SIM_PLUG_IN] = {"", " has its network again", NULL},
+    [SIM_LOSE_CARRIER] = {"", " loses its link to the clients' network", NULL},
+    [SIM_RESTORE_CARRIER] = {"", " has its link to the clients' network again", NULL},
     [SIM_RESCUE] = {"", " gets the service by baton-node rescue", NULL},
     [SIM_HANG_WATCHER] = {"", " has a self-fencing watcher that hangs", NULL},
     [SIM_HIDE_PORTS] = {"", " hides its services' ports from the controller", NULL},

@@ -535,7 +535,8 @@ static bool has_better_server(const struct group *g, int node)
 
     for (int i = 0; i < g->rules.n_probes; i++) {
         enum group_probe_role role = g->rules.probe[i].role;
-        bool is_vital = role == GROUP_ROLE_GATEWAY || role == GROUP_ROLE_DISK;
+        bool is_vital =
+            role == GROUP_ROLE_GATEWAY || role == GROUP_ROLE_CARRIER || role == GROUP_ROLE_DISK;
 
         if (is_vital && (failed >> i & 1) != 0 && g->node[node].health.probe[i].last == GROUP_OK) {
             return true;
