@@ -172,6 +172,9 @@ struct world_request {
             int n_headers;
             int expect;        /* expected HTTP status; 0: any below 400 */
             const char *match; /* NULL, or a string that the body must contain */
+            /* Probes the page / of a site: follows redirects within the site. A 4xx, or a redirect
+             * that can't be followed, passes as a `misfit`. */
+            bool is_site;
             bool verify;
             const char *ca_file;
             const char *secret; /* NULL, or the name of the secret to send as bearer token */
@@ -313,6 +316,8 @@ struct world_fencing_token {
 /* The `code` of a command that was not run, because WinRM has refused the account. */
 #define WORLD_ACCOUNT_REFUSED 401
 
+#define WORLD_RATE_LIMITED    429 /* an HTTP status */
+
 struct world_result {
     enum world_outcome outcome;
     int64_t latency_us;
@@ -329,6 +334,7 @@ struct world_result {
     bool shadowed;    /* shadow mode skipped the request (WORLD_UNKNOWN); `detail` describes it */
     bool refused;     /* the host is up, but nothing listens on the TCP port */
     bool unreachable; /* no route, or an ICMP error, as some firewalls send */
+    bool misfit;      /* the service answers, but the request no longer fits it; see `is_site` */
     int64_t value;    /* an etcd revision */
     const struct kv_answer *answer;           /* STORE */
     struct world_fencing_token fencing_token; /* FENCING_TOKEN */

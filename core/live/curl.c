@@ -255,6 +255,22 @@ static curl_socket_t open_socket(void *arg, curlsocktype purpose, struct curl_so
     return fd; /* libcurl now owns the socket */
 }
 
+static const char *skip_www(const char *host)
+{
+    return strncasecmp(host, "www.", 4) == 0 ? host + 4 : host;
+}
+
+bool curl_is_same_site(const char *url, const char *target)
+{
+    struct url_origin from, to;
+
+    if (!curl_parse_origin(url, 0, &from) || !curl_parse_origin(target, CURLU_DISALLOW_USER, &to)) {
+        return false;
+    }
+    return (strcmp(to.scheme, "http") == 0 || strcmp(to.scheme, "https") == 0) &&
+           strcasecmp(skip_www(from.host), skip_www(to.host)) == 0;
+}
+
 void curl_transfer_init(struct curl_transfer *transfer, struct live *live, curl_done_fn *done)
 {
     /* Never reuse an easy handle. If a response begins with a folded header, libcurl before 8.1

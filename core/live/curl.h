@@ -58,6 +58,11 @@ struct url_origin { /* the parts of a URL that select the server */
 /* Parses the URL `text` with the `flags` of curl_url_set. Returns false if the URL is invalid. */
 bool curl_parse_origin(const char *text, unsigned flags, struct url_origin *out);
 
+#define CURL_REDIRECTS_MAX 5
+
+/* Returns true if `target` is an HTTP or HTTPS URL with the host of `url`, apart from "www.". */
+bool curl_is_same_site(const char *url, const char *target);
+
 /* Creates an easy handle with the common options. */
 void curl_transfer_init(struct curl_transfer *transfer, struct live *live, curl_done_fn *done);
 

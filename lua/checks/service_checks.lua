@@ -129,7 +129,9 @@ local function find_unreached_port(active, r)
         local is_reached = is_port_reached(active, r.port)
         if is_reached then
             return false
-        elseif is_reached == false and tcp { host = active.address, port = r.port, timeout = 3 }.ok then
+        end
+        local is_open = r.listen == "local" or tcp { host = active.address, port = r.port, timeout = 3 }.ok
+        if is_reached == false and is_open then
             return r.port
         end
         return nil

@@ -18,6 +18,9 @@ local SHIPPED = tables.to_set { "default", "postfix-floating-ip", "smartermail-l
 
 local QUOTED_WORD = "[\"'[]([%w_]+)[\"'%]]"
 
+-- A policy as `baton new` writes it, without its comments. It is checked as strictly as the shipped one that it names.
+local ONLY_EXTENDS = '^%s*return policy {%s*extends = "([%w-]+)",%s*}%s*$'
+
 local core                -- the host's primitives
 local builtins = {}       -- the globals that every file sees
 local is_builtin          -- the set of their names
@@ -258,7 +261,8 @@ function policy_loader.load(primitives, complete)
     elseif not ok then
         error(list, 0)
     end
-    local is_shipped = SHIPPED[core.site.policy_file:match "policies/([^/]*)%.lua$"]
+    local shipped_name = core.site.policy_file:match "policies/([^/]*)%.lua$"
+    local is_shipped = SHIPPED[shipped_name or sources[1]:match(ONLY_EXTENDS)]
     policy_merge.report_unused(core, merged, list, table.concat(sources, "\n"), is_shipped)
     running, sources, setting_values.depth = nil, nil, nil
     guard_syntax, policy_merge = nil, nil -- see BUILDERS in prelude.lua

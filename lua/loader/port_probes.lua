@@ -1,16 +1,20 @@
 --- The probes that follow from a resource's `port` and `page`. The kernel accepts connections even for a hung process,
 --- so a probe needs a response wherever the port's protocol is known.
 
-local remote = require "remote"
+local probe_kinds = require "probe_kinds"
+local remote      = require "remote"
+local tables      = require "tables"
 
 local port_probes = {}
 
 local on_windows = remote.on_windows()
 
 local ERROR_PATIENCE = 30 -- seconds; as long as a probe waits for a response
+local LOCAL_EVERY    = 5  -- seconds between two probes on the node itself
 
 local PROTOCOLS = { [25] = "smtp", [587] = "smtp", [110] = "pop3", [143] = "imap" }
 local GREETINGS = { [21] = "220", [22] = "SSH-" }
+local MAIL_GREETINGS = { smtp = "220", pop3 = "+OK", imap = "* " }
 
 -- Payloads that a TCP probe sends to well-known ports, without a login. Any response passes, even an error.
 local HTTP = "OPTIONS * HTTP/1.0\r\n\r\n"
@@ -51,6 +55,7 @@ local HTTP_RESPONSE = "HTTP/" -- as `expect`: a web server or proxy on another p
 local MYSQL_PORT, POSTGRESQL_PORT = 3306, 5432
 local MYSQL      = script_file "probe/mysql.sh"
 local POSTGRESQL = script_file "probe/postgresql.sh"
+local LISTENER   = script_file "probe/listener.sh" .. "\n" .. script_file "probe/connect.sh"
 
 --- Returns the probe of a port.
 ---@param r { port: integer, expect: string?, tripwire: boolean? }
@@ -86,14 +91,19 @@ end
 ---@param set table  the settings
 ---@return Probe
 function port_probes.make_page(r, set)
+    local fields = { verify = false }
     if r.port and r.page:find "^https?://" then
-        return probe.http { url = r.page, verify = false }
-    elseif not (r.port and r.page:find "^/") then
+        fields.url = r.page
+    elseif r.port and r.page:find "^/" then
+        local is_https = r.port == 443 or r.port == 8443
+        fields.port, fields.path, fields.scheme = r.port, r.page, is_https and "https" or "http"
+    else
         error(('%s: a page is a path or a URL, and needs a port: port="80" page="/health"'):format(r.name), 0)
     end
-    local is_https = r.port == 443 or r.port == 8443
-    local fields = { port = r.port, path = r.page, scheme = is_https and "https" or "http", verify = false }
-    if r.page == "/" and not param.fall then -- Unlike a health page, it also fails while an application is deployed.
+    if probe_kinds.is_root(r.page) then
+        fields.site = true
+    end
+    if fields.site and not param.fall then -- Unlike a health page, it also fails while an application is deployed.
         fields.fall = math.max(math.ceil(ERROR_PATIENCE / set.every) + 1, set.fall)
     end
     return probe.http(fields)
@@ -125,6 +135,50 @@ function port_probes.make_logins(r, set)
         every = 4, timeout = set.check_timeout, fall = 2, rise = 1, warn_only = true }
     p.role = "admission"
     return p
+end
+
+-- Returns a probe that connects to the port on the node itself, at whichever address the service listens.
+local function make_local(r, set)
+    local port, reply = port_probes.make_port(r), port_probes.make_reply(r)
+    local prompt = port.send or ""
+    if reply and r.port ~= MYSQL_PORT then
+        prompt = reply.send
+    end
+    local greeting = port.expect or MAIL_GREETINGS[port.kind] or ""
+    local bytes_to_read = math.max(#greeting, math.min(#prompt, 1))
+    local escaped = prompt:gsub(".", function(character) return ("\\%03o"):format(character:byte()) end)
+    local command = { "sh", "-c", LISTENER, "sh", "", tostring(r.port), escaped, tostring(bytes_to_read), greeting,
+        tostring(set.check_timeout * 0.8) }
+    return probe.exec { command = command, query = r.sim_name .. ".works", every = LOCAL_EVERY,
+        timeout = set.check_timeout, rise = 1 }
+end
+
+--- Directs the probes of a resource to the address that its `listen` names. Raises an error for an invalid value.
+---@param probes table<string, Probe>  by name; modified in place
+---@param name string  the name of the port's probe
+---@param r Resource
+---@param set table  the settings
+function port_probes.apply_listen(probes, name, r, set)
+    if not r.listen then
+        return
+    end
+    local is_valid = r.listen == "floating" or (r.listen == "local" and not on_windows)
+    if not (is_valid and r.port) then
+        error(('%s: listen is "floating" or, on Linux, "local", and needs a port'):format(r.name), 0)
+    elseif r.listen == "local" and r.page then
+        error(('%s: a page is requested by the controller, so remove either page or listen="local"'):format(r.name), 0)
+    end
+    for key, p in pairs(probes) do
+        local is_to_node = type(p) == "table" and (p.port or p.url) and not (p.host or p.via)
+        if is_to_node and r.listen == "floating" then
+            probes[key] = probe[p.kind](tables.fill({ via = "floating", on = "active" }, p))
+        elseif is_to_node then
+            probes[key] = nil
+        end
+    end
+    if r.listen == "local" then
+        probes[name] = make_local(r, set)
+    end
 end
 
 return port_probes

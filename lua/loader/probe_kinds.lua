@@ -27,6 +27,13 @@ local function build_probe_url(p, host)
     return ("%s://%s%s"):format(scheme, host, p.path or "/")
 end
 
+--- Returns true if a path or URL is the page `/` of a site.
+---@param page string
+---@return boolean
+function probe_kinds.is_root(page)
+    return page == "/" or page:find "^https?://[^/?]+/?$" ~= nil
+end
+
 local share_script = script_file "linux/share_users.sh" .. "\n" .. script_file "probe/share.sh"
 
 local function build_tcp_request(p, node)
@@ -49,11 +56,17 @@ local function build_ssh_request(p, node)
     return { kind = "ssh", node = node.name, timeout = p.timeout or 1, response_timeout = p.response_timeout }
 end
 
+-- The changes that a policy has made to the probe of a `page` may give it the meaning of any other probe.
+local function is_site_probe(p)
+    local is_plain = not (p.method or p.expect or p.match or p.headers or p.secret) and p.verify == false
+    return p.site and is_plain and probe_kinds.is_root(p.url or p.path or "/")
+end
+
 local function build_http_request(p, node)
     local host = get_probe_host(p, node)
     return {
         kind = "http", method = p.method, url = p.url or build_probe_url(p, host),
-        connect_to = p.url and host, expect = p.expect, match = p.match,
+        connect_to = p.url and host, expect = p.expect, match = p.match, is_site = is_site_probe(p),
         verify = p.verify, ca_file = p.ca_file, headers = p.headers, secret = p.secret,
         timeout = p.timeout or 1, response_timeout = p.response_timeout,
     }
@@ -235,7 +248,8 @@ local kinds = {
     imap    = define_mail_probe("imap", "* "),
     pop3    = define_mail_probe("pop3", "+OK"),
     http    = { keys = make_probe_keys("response_timeout", "path", "port", "scheme", "url", "expect", "match",
-        "verify", "ca_file", "headers", "secret", "method", "host"), request = build_http_request, patient = true },
+        "verify", "ca_file", "headers", "secret", "method", "host", "site"), request = build_http_request,
+        patient = true },
     exec    = { keys = make_probe_keys("command", "where", "query", "input", "env", "secrets", "per_server"),
                 request = build_exec_request, run = run_exec_probe },
     address = { keys = make_probe_keys("address", "interface"), request = build_address_request,

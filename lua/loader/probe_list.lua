@@ -107,8 +107,8 @@ end
 -- Returns a resource's probes by name: those that it lists, and those of its `port`, `page` and `check`.
 local function collect_probes(list, r, overrides, set)
     local probes = tables.merge({}, r.probes or {})
+    local name = make_free_name(list, "service", r)
     if r.port and not has_port_probe(r) then
-        local name = make_free_name(list, "service", r)
         probes[name] = port_probes.make_port(r)
         if overrides[name] ~= false then
             probes[name:sub(1, 56) .. "_reply"] = port_probes.make_reply(r)
@@ -122,6 +122,7 @@ local function collect_probes(list, r, overrides, set)
     if command_probe then
         probes[make_free_name(list, "check", r)] = command_probe
     end
+    port_probes.apply_listen(probes, name, r, set)
     return probes
 end
 
@@ -170,7 +171,7 @@ local function add_required_resource(list, name, r, set)
     end
     local probes
     if r.probes then
-        probes = r.probes
+        probes = tables.merge({}, r.probes)
     elseif r.port then
         probes = { [name] = port_probes.make_port(r), [name .. "_reply"] = port_probes.make_reply(r) }
     else
@@ -182,6 +183,7 @@ local function add_required_resource(list, name, r, set)
     if r.check then
         probes[name .. "_check"] = make_command_probe(r, set)
     end
+    port_probes.apply_listen(probes, name, r, set)
     for probe_name, p in pairs(probes) do
         list.probes[probe_name] = set_probe_defaults(p, set, "all")
         list.services[probe_name] = r

@@ -12,8 +12,8 @@ local resource_merge = {}
 -- The tags whose Lua module has another name. Any other tag loads the module of its own name.
 local MODULES = { unit = "systemd", service = "windows", ["iis-pool"] = "iis", compose = "container" }
 
-local OPTIONS = { "port", "expect", "page", "shared_port", "check", "start_timeout", "stop_timeout", "start_hook",
-    "before_start" }
+local OPTIONS = { "port", "expect", "page", "listen", "shared_port", "check", "start_timeout", "stop_timeout",
+    "start_hook", "before_start" }
 
 local function is_resource_or_list(item)
     if type(item) ~= "table" then

@@ -257,9 +257,14 @@ end
 
 -- Repairs -----------------------------------------------------------------------------------------------------
 
+-- Returns true for a probe of the floating address that can't reach the service, because the node lacks that address.
+local function misses_address(list, node, name)
+    return list.probes[name].via == "floating" and list:lacks_address(node)
+end
+
 local function explain_requirement(list, node, names)
     for _, name in ipairs(names) do
-        if is_failing(node[name]) and is_trusted(list, name) then
+        if is_failing(node[name]) and is_trusted(list, name) and not misses_address(list, node, name) then
             return ("the requirement %s fails on %s"):format(name, node.name)
         end
     end
@@ -313,7 +318,12 @@ function futility.explain_service_restart(list, node, i, name)
     end
     -- The common cause may have ended, and left this service broken. So the active node is restarted now and then.
     local is_overdue = node.owns_group and node[name].failed and node[name].since_for >= RECOVERY
-    if not is_overdue and is_true_everywhere(name, fails_alike) then
+    local failed, conflict = futility.drop_conflict_failures(list, node, { name })
+    if #failed == 0 then
+        return conflict
+    elseif misses_address(list, node, name) then
+        return node.name .. " lacks the floating address"
+    elseif not is_overdue and is_true_everywhere(name, fails_alike) then
         return ("%s fails on all servers alike, so a restart would not help"):format(name)
     elseif node[name].latency >= futility.HANG then -- The service may be waiting for the file server.
         return (futility.find_outage(list, list.shared_requirements))

@@ -80,6 +80,8 @@ resource.configure {
 ---@field port? integer         a TCP port, which is probed. A listener on it blocks a start on other nodes
 ---@field expect? string        the required prefix of the first line that the service sends on `port`
 ---@field page? string          a path on `port`, or a URL, that must answer with an HTTP status below 400
+---@field listen? "floating"|"local"  where `port` is probed instead of the node's address: at the first floating
+---   address, or on the node itself
 ---@field tripwire? boolean  keep an idle connection to a well-known `port` to detect a crash at once
 ---@field shared_port? boolean  other programs may listen on `port` too
 ---@field probes? table<string, Probe>  the resource is "starting" until they have passed, and "failed" when one fails
@@ -102,12 +104,12 @@ local KEYS = {
     exclusive = "boolean", stops_first = "boolean", port = "number", expect = "string", shared_port = "boolean",
     probes = "table", check = "string", checks = "table or function", unit = "string",
     start_grace = "duration", status_is_proof = "boolean", directory = "string", tripwire = "boolean",
-    disk = "boolean", autostart = "table", interface = "string", page = "string",
+    disk = "boolean", autostart = "table", interface = "string", page = "string", listen = "string",
 }
 
 -- The options that every kind of resource accepts from a policy.
-local OPTIONS = { "port", "expect", "page", "shared_port", "probes", "check", "start_timeout", "stop_timeout",
-    "start_hook", "before_start" }
+local OPTIONS = { "port", "expect", "page", "listen", "shared_port", "probes", "check", "start_timeout",
+    "stop_timeout", "start_hook", "before_start" }
 
 local function join_keys(set)
     return table.concat(tables.list_keys(set), ", ")
@@ -145,8 +147,8 @@ end
 
 --- Creates a resource from its start, stop and status commands. Raises an error for a missing, unknown or wrong field.
 ---@param spec ResourceSpec
----@param options? table  the user's options: port, expect, page, shared_port, probes, check, start_hook, before_start,
----   start_timeout and stop_timeout override those of `spec`
+---@param options? table  the user's options: port, expect, page, listen, shared_port, probes, check, start_hook,
+---   before_start, start_timeout and stop_timeout override those of `spec`
 ---@return Resource
 function resource.new(spec, options)
     local r = tables.merge({}, spec)
@@ -209,7 +211,7 @@ function resource.is_resource(value)
 end
 
 local COMMON_ATTRIBUTES = { port = "integer", expect = "string", shared_port = "boolean", check = "string",
-    before_start = "string", start_timeout = "duration", stop_timeout = "duration", page = "string" }
+    before_start = "string", start_timeout = "duration", stop_timeout = "duration", page = "string", listen = "string" }
 
 local function unless_negative(number)
     if number and number >= 0 then

@@ -20,9 +20,19 @@ local function start_service(list, i, node)
     return true
 end
 
+local function find_failing_probe(list, i, node)
+    return tables.find(list.judged[i].probe_names, function(name) return node[name].last == "failed" end)
+end
+
+-- A hung service may not react to its stop either. Its kill and start must still fit into the restart's deadline.
 local function restart_service(list, i, node)
     local r = list.judged[i].original
-    local done, why = resource.stop(r, node)
+    local failing = find_failing_probe(list, i, node)
+    local stopped = r
+    if failing and node[failing].latency >= futility.HANG then
+        stopped = tables.fill({ stop_timeout = r.stop_timeout or list.judged[i].restart_deadline / 3 }, r)
+    end
+    local done, why = resource.stop(stopped, node)
     if done == false then
         done, why = resource.kill(r, node)
     end
@@ -30,10 +40,6 @@ local function restart_service(list, i, node)
         return false, ("stop %s: %s"):format(r.name, why)
     end
     return start_service(list, i, node)
-end
-
-local function find_failing_probe(list, i, node)
-    return tables.find(list.judged[i].probe_names, function(name) return node[name].last == "failed" end)
 end
 
 -- Describes a failing probe that a restart may cure. Otherwise returns nil, and why no restart would.

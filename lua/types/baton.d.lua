@@ -281,6 +281,8 @@ function probe.pop3(spec) end
 ---@field ca_file? string  a file of CA certificates (default: the system's)
 ---@field headers? table<string, string>
 ---@field secret? string   name of a secret, sent as a bearer token
+---@field site? boolean    treat the page `/` as a resource's `page` does: follow redirects within the site, and only
+---   warn of a 4xx. Needs `verify = false`, and none of method, expect, match, headers and secret (default: false)
 
 --- Returns a probe that sends an HTTP request, and checks the status and the body.
 ---@param spec HttpProbe

@@ -101,8 +101,11 @@ static json_t *probe_to_json(
     set_string(probe, "status", group_outcome_name(health->status));
     set_string(probe, "last", group_outcome_name(health->last));
     set_boolean(probe, "resting", health->resting);
-    if (health->warning) {
+    if (health->warning || health->misfit) {
         set_boolean(probe, "warning", true);
+    }
+    if (health->misfit) {
+        set_boolean(probe, "misfit", true);
     }
     if (health->since_ms != 0) {
         set_integer(probe, "for_ms", compute_age_ms(moment, health->since_ms));

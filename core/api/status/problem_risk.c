@@ -189,6 +189,16 @@ static void find_probe_problems(const json_t *node, json_t *problems)
             problem.severity = is_auxiliary(probe) ? PROBLEM_ADVICE : PROBLEM_WARNING;
             APPEND(problem.advice, "Correct the probe, or provide what it needs.");
             problem_add(problems, &problem);
+        } else if (member_is_true(probe, "misfit")) {
+            problem.code = "probe-warning";
+            APPEND(
+                problem.cause,
+                "On %s, the probe %s no longer fits the site, and may miss its failure: %s.",
+                problem.subject, problem.item, detail);
+            APPEND(
+                problem.advice, "Set page= in the configuration to the URL that clients use, such "
+                                "as page=\"https://NAME/\", and run: baton reload");
+            problem_add(problems, &problem);
         } else if (member_is_true(probe, "warning")) {
             problem.code = "probe-warning";
             APPEND(

@@ -200,6 +200,7 @@ struct controller_observation {
     double value;
     const char *detail;
     bool warning; /* the probe has passed, but `detail` names a problem */
+    bool misfit;  /* the service has answered, but `detail` says why the probe no longer fits */
 };
 void controller_report_probe(
     struct controller *controller, const struct controller_observation *observation);

@@ -46,7 +46,7 @@ void controller_report_probe(
     if (group_is_probe_inactive(c->group, node, probe)) {
         return; /* the node's role changed while the probe was running */
     }
-    if (observation->warning && !health->warning) {
+    if ((observation->warning && !health->warning) || (observation->misfit && !health->misfit)) {
         controller_log(
             c, WORLD_WARNING, node, "probe", "%s passes, but %s", c->group->rules.probe[probe].name,
             observation->detail);
@@ -62,6 +62,7 @@ void controller_report_probe(
     event.u.observed.latency_us = observation->latency_us;
     event.u.observed.value = observation->value;
     event.u.observed.warning = observation->warning;
+    event.u.observed.misfit = observation->misfit;
     event.u.observed.detail = observation->detail;
     controller_dispatch(c, &event, NULL);
     if (!redundant) {

@@ -8,8 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define HTTP_TOO_MANY_REQUESTS 429
-#define BACKOFF_MAX_MS         8000
+#define BACKOFF_MAX_MS 8000
 
 static void on_probe_timer(void *arg, uint64_t request, const struct world_result *result);
 
@@ -82,12 +81,18 @@ static void run_other_probes(const struct schedule_slot *slot)
 }
 
 static void report_probe(
-    struct schedule_slot *slot, enum group_outcome outcome, int64_t latency_us, double value,
-    const char *detail)
+    struct schedule_slot *slot, enum group_outcome outcome, double value,
+    const struct policy_result *result)
 {
     struct controller *c = slot->controller;
-    struct controller_observation observation = {slot->node, slot->probe, outcome, latency_us,
-                                                 value,      detail,      false};
+    struct controller_observation observation = {
+        slot->node,
+        slot->probe,
+        outcome,
+        result->latency_us,
+        value,
+        result->detail,
+        .misfit = result->misfit};
     const struct group_health *health = &c->group->node[slot->node].health.probe[slot->probe];
     const struct group_probe_rules *rules = &c->group->rules.probe[slot->probe];
     bool is_first_failure = outcome == GROUP_FAIL && health->last == GROUP_OK;
@@ -175,9 +180,7 @@ static void on_task_done(void *arg, const struct policy_result *result)
     if (slot->probe == CONTROLLER_STATUS_CHECK) {
         observation_report_status(slot, result);
     } else {
-        report_probe(
-            slot, probe_outcome(slot, result), result->latency_us, probe_value(slot, result),
-            result->detail);
+        report_probe(slot, probe_outcome(slot, result), probe_value(slot, result), result);
     }
 }
 
@@ -252,12 +255,13 @@ static void on_request_done(void *arg, uint64_t request, const struct world_resu
         .outcome = (enum group_outcome)result->outcome,
         .latency_us = result->latency_us,
         .value = has_code ? result->code : 0,
+        .misfit = result->misfit,
         .lacks_value = result->outcome == WORLD_UNKNOWN,
         .detail = result->detail,
     };
 
     (void)request;
-    if (result->code == HTTP_TOO_MANY_REQUESTS) { /* rate limiting shows that the service works */
+    if (result->code == WORLD_RATE_LIMITED) { /* rate limiting shows that the service works */
         seen.outcome = GROUP_OK;
     }
     if (world_request_node(sent) != NULL) {
@@ -405,11 +409,14 @@ static void refresh_external_probe(struct schedule_slot *slot)
     if (health->last == GROUP_UNKNOWN && group_find_open_alert(c->group, slot->node) != NULL) {
         schedule_alert_expiry(c, slot->node, slot->probe);
         report_probe(
-            slot, GROUP_FAIL, 0, 0,
-            "an alarm from before batond's restart reports this node as down");
+            slot, GROUP_FAIL, 0,
+            &(struct policy_result){
+                .detail = "an alarm from before batond's restart reports this node as down"});
     } else if (health->last != GROUP_UNKNOWN) {
         report_probe(
-            slot, GROUP_UNKNOWN, 0, 0, "the last report from the monitoring system has expired");
+            slot, GROUP_UNKNOWN, 0,
+            &(struct policy_result){.detail =
+                                        "the last report from the monitoring system has expired"});
     }
 }
 

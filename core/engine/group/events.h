@@ -95,7 +95,7 @@ struct group_event {
             int64_t latency_us;
             double value; /* NAN: the probe has measured nothing */
             const char *detail;
-            bool warning;
+            bool warning, misfit;
         } observed;
         struct {
             int node;

@@ -17,6 +17,7 @@ struct group_health {          /* state of one probe on one node */
     enum group_outcome last;   /* result of the probe's most recent run */
     bool resting;              /* the probe is inactive on this node in its current role */
     bool warning;              /* the last run passed, but `detail` names a problem */
+    bool misfit;               /* the last run passed, but the probe no longer fits the service */
     int run;                   /* number of consecutive probe results that equal `last` */
     int64_t since_ms;          /* when the probe's status last changed */
     int64_t seen_ms;           /* time of the probe's last result; 0 before the first */

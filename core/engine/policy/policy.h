@@ -310,6 +310,7 @@ struct policy_result {
     bool shadowed;
     int64_t latency_us;
     double value;
+    bool misfit;        /* as in struct world_result */
     bool lacks_value;   /* a probe has measured nothing, and `value` is 0 */
     const char *detail; /* the result's message; never NULL; valid during the callback */
     const struct group_status *status; /* result of an answered status check; else NULL */

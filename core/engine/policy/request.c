@@ -228,6 +228,7 @@ static void read_http_request(lua_State *L, int index, struct world_request *req
     request->u.http.body = get_bytes_field(L, index, "body", &request->u.http.body_len);
     request->u.http.expect = (int)get_integer_field(L, index, "expect", 0, 100, 599);
     request->u.http.match = get_string_field(L, index, "match", NULL);
+    request->u.http.is_site = get_boolean_field(L, index, "is_site", false);
     request->u.http.verify = get_boolean_field(L, index, "verify", true);
     request->u.http.ca_file = get_string_field(L, index, "ca_file", NULL);
     request->u.http.secret = get_string_field(L, index, "secret", NULL);

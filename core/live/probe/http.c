@@ -12,6 +12,7 @@
 
 #define HTTP_BODY_DEFAULT ((size_t)65536)
 #define HTTP_SECRETS_MAX  3
+#define HTTP_REDIRECT_MS  5000L /* to connect to the target of a redirect */
 
 struct http {
     struct live_request head;
@@ -23,6 +24,12 @@ struct http {
     bool may_send_secrets; /* the server is reached by https or loopback */
     int n_secrets;
     char **secrets; /* secrets as sent, to redact them in the response; NULL-terminated */
+
+    /* Only for the probe of a site; see `is_site` in world.h. */
+    char *url;    /* of the current transfer; NULL for any other request */
+    char *server; /* the host to which each transfer connects */
+    bool has_name;
+    int redirects;
 };
 
 static bool body_matches(const struct http *http)
@@ -53,6 +60,59 @@ static enum world_outcome evaluate_response(
     return WORLD_FAIL;
 }
 
+static void on_transfer_done(struct curl_transfer *transfer, CURLcode code);
+
+/* Requests `target` from the same server. Returns false, and fills `why`, if that can't begin. */
+static bool follow_redirect(struct http *http, const char *target, char *why, size_t why_size)
+{
+    struct url_origin origin;
+
+    free(http->url);
+    http->url = strdup(target); /* `target` ends with the old transfer */
+    http->redirects++;
+    curl_parse_origin(http->url, 0, &origin);
+    curl_transfer_fini(&http->transfer);
+    curl_transfer_init(&http->transfer, http->head.live, on_transfer_done);
+    curl_easy_setopt(http->transfer.easy, CURLOPT_URL, http->url);
+    curl_easy_setopt(http->transfer.easy, CURLOPT_CONNECTTIMEOUT_MS, HTTP_REDIRECT_MS);
+    curl_transfer_buffer_body(&http->transfer, HTTP_BODY_DEFAULT);
+    curl_transfer_set_verify(&http->transfer, false, NULL);
+    return curl_transfer_start(&http->transfer, http->server, origin.port, true, why, why_size);
+}
+
+/* Ends the probe of a site, or follows its redirect. The server has answered if it has redirected,
+ * and the target may be served elsewhere, as by a proxy that ends TLS. So after a redirect, only
+ * a 5xx or a hang fails. */
+static void continue_site(struct http *http, struct world_result result)
+{
+    bool is_refusal = result.code >= 400 && result.code < 500;
+    bool is_astray = http->redirects > 0 && result.outcome != WORLD_OK && result.code < 500;
+    char text[512], why[160], *target = NULL;
+
+    if (result.outcome == WORLD_OK) {
+        curl_easy_getinfo(http->transfer.easy, CURLINFO_REDIRECT_URL, &target);
+    }
+    snprintf(text, sizeof text, "%s from %.120s", result.detail, http->url);
+    result.detail = text;
+    if (target == NULL) {
+        result.misfit = (is_refusal || is_astray) && result.code != WORLD_RATE_LIMITED;
+    } else if (!curl_is_same_site(http->url, target)) {
+        result.misfit = !http->has_name; /* The target may have the name that the probe lacks. */
+        snprintf(text, sizeof text, "%.100s only redirects to %.120s", http->url, target);
+    } else if (http->redirects == CURL_REDIRECTS_MAX) {
+        result.misfit = true;
+        snprintf(text, sizeof text, "too many redirects, the last to %.120s", target);
+    } else if (follow_redirect(http, target, why, sizeof why)) {
+        return;
+    } else {
+        result = (struct world_result){.outcome = WORLD_UNKNOWN, .code = -1, .detail = why};
+    }
+    if (result.misfit) {
+        result.outcome = WORLD_OK;
+    }
+    live_request_end(&http->head, &result);
+}
+
 static void on_transfer_done(struct curl_transfer *transfer, CURLcode code)
 {
     struct http *http = (struct http *)((char *)transfer - offsetof(struct http, transfer));
@@ -78,7 +138,11 @@ static void on_transfer_done(struct curl_transfer *transfer, CURLcode code)
     } else {
         result.outcome = curl_transfer_classify(transfer, code, text, sizeof text);
     }
-    live_request_end(&http->head, &result);
+    if (http->url != NULL) {
+        continue_site(http, result);
+    } else {
+        live_request_end(&http->head, &result);
+    }
 }
 
 static bool set_method(CURL *easy, const struct world_request *wanted)
@@ -248,6 +312,11 @@ static bool http_start(
     http->secrets = calloc(HTTP_SECRETS_MAX + 1, sizeof *http->secrets);
     http->expect = wanted->u.http.expect;
     http->match = match != NULL && match[0] != 0 ? strdup(match) : NULL;
+    if (wanted->u.http.is_site) {
+        http->url = strdup(wanted->u.http.url);
+        http->server = strdup(to);
+        http->has_name = connect_to_host != NULL;
+    }
     curl_transfer_init(&http->transfer, request->live, on_transfer_done);
     if (!set_method(http->transfer.easy, wanted) || !set_headers(http, wanted)) {
         snprintf(why, why_size, "invalid HTTP method or header");
@@ -294,7 +363,9 @@ static void on_timeout(struct live_request *request, struct world_result *result
 
 static bool http_is_connected(struct live_request *request)
 {
-    return curl_transfer_is_connected(&((struct http *)request)->transfer);
+    struct http *http = (struct http *)request;
+
+    return curl_transfer_is_connected(&http->transfer) || http->redirects > 0;
 }
 
 static void http_stop(struct live_request *request)
@@ -308,6 +379,8 @@ static void http_stop(struct live_request *request)
     }
     secrets_free(http->secrets);
     free(http->match);
+    free(http->url);
+    free(http->server);
 }
 
 const struct live_kind live_kind_http = {

@@ -297,6 +297,7 @@ void node_apply_probe(struct group *g, struct group_effects *fx, const struct gr
     }
     h->last = outcome;
     h->warning = ev->u.observed.warning;
+    h->misfit = ev->u.observed.misfit;
     h->seen_ms = g->now_ms;
     h->latency_us = ev->u.observed.latency_us;
     if (!isnan(ev->u.observed.value)) {
