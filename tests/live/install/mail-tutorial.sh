@@ -86,7 +86,7 @@ lab_start_client
 : >"$LAB_DIR/server03/runs-batond"
 require "baton new" answer_wizard
 cat "$LAB_DIR/output"
-check "the group has the mail policy" lab_on server03 grep postfix-floating-ip.lua /etc/baton/baton.xml
+check "the group has the mail policy" lab_on server03 grep 'extends = "postfix-floating-ip"' /etc/baton/mail.lua
 check "the old mail is at the floating address" has_mails "$LAB_FLOATING" INBOX 1
 check "the move and its return" manual_type server03 $page move
 check "the test message has arrived" messages_expect TEST

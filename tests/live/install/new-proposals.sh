@@ -56,7 +56,8 @@ plans() { # WORDS OPTION…
 is_served() { lab_on client python3 -c "import urllib.request as u; u.urlopen('http://$LAB_FLOATING:8123', timeout=2)"; }
 
 check "Postfix's instance is suggested" plans 'Services found: postfix@-.service, dovecot.service'
-check "mail gets the mail policy" plans 'postfix-floating-ip.lua"><set name="standby" value="hot"/>' --unit postfix
+check "mail gets the mail policy" plans 'mail.lua"><set name="standby" value="hot"/>' --unit postfix
+check "... by a file that extends it" has_said 'it extends the shipped policy postfix-floating-ip'
 check "... cold, with a unit that may not run twice" plans 'value="cold"' --unit postfix,redis-server
 check "... whose port is found while it is stopped" has_said '<unit name="redis-server.service" port="6379"/>'
 check "... or only its ports" plans '<unit name="dovecot.service" port="143"/> <unit name="postfix@-.service" port="25"/>' \

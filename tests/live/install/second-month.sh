@@ -92,7 +92,7 @@ check "it covers both groups" wait_for 10 both_have 'runs on server02. server01 
 check "one mail says that it was planned" messages_expect 'redis, web: planned'
 lab_reboot server01
 require "it ends" baton maintenance server01 --end
-check "the failback is announced" wait_for 40 both_have 'failback to server01 is due in .* at '
+check "the failback is announced" wait_for 40 status_has redis 'failback to server01 is due in .* at '
 count "maintenance, with a reboot"
 require "a restart" baton restart redis
 check "the service stays on its server" said 'runs on server02'

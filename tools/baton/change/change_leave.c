@@ -185,6 +185,19 @@ static void remove_login(struct change *change, const struct config_node *node)
     }
 }
 
+/* A policy that somebody has edited stays. */
+static void remove_policy(const struct change *change, const char *path)
+{
+    for (int i = 0; i < change->wanted->n_groups; i++) {
+        if (is_same_file(path, change->wanted->group[i].policy_file)) {
+            return;
+        }
+    }
+    if (new_is_unedited_policy(path)) {
+        owner_unlink(path);
+    }
+}
+
 static void remove_local_files(struct change *change)
 {
     const struct config *old = change->wizard.existing, *wanted = change->wanted;
@@ -197,6 +210,7 @@ static void remove_local_files(struct change *change)
                 remove_login(change, node);
             }
         }
+        remove_policy(change, change->group[i]->policy_file);
     }
     for (int i = 0; i < old->n_secrets; i++) {
         bool is_used = false;

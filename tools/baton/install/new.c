@@ -131,6 +131,9 @@ static void print_plan(const struct wizard *wizard)
             fprintf(out, "  - start %s on %s\n", wizard->unit, server->name);
         }
     }
+    fprintf(
+        out, "  - write %s for your changes; it extends the shipped policy %s\n", wizard->policy,
+        new_choose_base(wizard));
     fprintf(out, "  - %s %s:\n\n", wizard->existing != NULL ? "add to" : "write", wizard->file);
     new_print_group(wizard, out);
     fputc('\n', out);
@@ -159,7 +162,7 @@ static void print_plan(const struct wizard *wizard)
     if (wizard->notify[0] != '\0') {
         fprintf(out, "  - send a test message\n");
     }
-    if (server != preferred) {
+    if (server != preferred && !new_keeps_data_local(wizard)) {
         fprintf(out, "  - fail back to the preferred %s after 10 minutes\n", preferred->name);
     }
     fputc('\n', out);
@@ -564,6 +567,7 @@ static int create_group(struct wizard *wizard)
     print_plan(wizard);
     new_print_unnoticed(wizard);
     new_print_dependence(wizard);
+    new_check_alarms(wizard);
     if (wizard->args->dry_run) {
         return new_end_dry_run(wizard);
     }

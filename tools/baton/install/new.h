@@ -7,7 +7,8 @@
  *   new_login.c      the questions about the servers, and the first login
  *   new_questions.c  the other questions, and the validation of the answers
  *   new_units.c      the units of the service, their companions, and the mail policy
- *   new_probes.c     the ports and the page to probe, and what the probes will not notice
+ *   probes/          the ports, addresses and page to probe, and what the probes will not notice
+ *   new_policy.c     the group's own policy file
  *   new_files.c      the files that must be the same on all servers
  *   new_address.c    finds the network and interface of the floating address
  *   new_disk.c       checks the disk that moves with the service
@@ -42,7 +43,8 @@
 #define NEW_WORD_SIZE   256
 #define NEW_PATHS_SIZE  1024
 #define NEW_UNITS_MAX   8
-#define NEW_MAIL_POLICY "postfix-floating-ip.lua"
+#define NEW_MAIL_POLICY "postfix-floating-ip"
+#define NEW_NLB_POLICY  "smartermail-nlb"
 #define NEW_OUTPUT_SIZE 65536
 
 enum new_shape {
@@ -63,7 +65,10 @@ struct new_unit {
     int port;                                 /* 0: only the unit's state is probed */
     const char *greeting;                     /* how the port's first line begins, or NULL */
     char page[NEW_WORD_SIZE];                 /* the path or URL to probe; empty if none */
-    bool is_port_chosen, speaks_http, page_redirects;
+    char address[INET6_ADDRSTRLEN];           /* where the first instance listens */
+    const char *listen; /* that attribute; NULL: the unit is probed at the server's address */
+    struct new_server *page_tester; /* requests the page; NULL: this machine does */
+    bool is_port_chosen, speaks_http, can_test_page, page_redirects;
 };
 
 struct new_server {
@@ -127,7 +132,8 @@ struct wizard {
 
     char *password_file[2]; /* Windows: paths of the servers' and the share's password files. */
     char *key, *public_key, *known_hosts, *draft; /* Paths in the configuration's directory. */
-    bool key_made, known_hosts_made;
+    char *policy;                                 /* Likewise. */
+    bool policy_made, key_made, known_hosts_made;
     char *old_known_hosts; /* The text that was replaced in that file, or NULL. */
 };
 
@@ -207,8 +213,6 @@ bool new_prompt_mail_policy(struct wizard *wizard);
 void new_sum_up_units(struct wizard *wizard);
 /* Returns a unit in start order, from 0: the companions come first. */
 const struct new_unit *new_get_ordered_unit(const struct wizard *wizard, int rank);
-/* Returns true if the path of the group's policy contains `name`. */
-bool new_has_policy(const struct config_group *group, const char *name);
 /* Returns the name of the configured group that manages the unit on the server, or NULL. */
 const char *new_find_unit_group(
     const struct wizard *wizard, const struct new_server *server, const char *unit);
@@ -222,23 +226,58 @@ int new_get_mail_port(const char *unit);
 int new_choose_mail_port(const struct wizard *wizard, const struct new_unit *unit);
 bool new_is_in_mail_policy(const struct wizard *wizard, const struct new_unit *unit);
 
-/* ---- new_probes.c ---- */
+/* ---- probes/new_probes.c ---- */
 
 /* Returns whether the TCP port accepts a connection; sets errno if not. */
 bool new_can_connect(const char *address, int port, int timeout_s);
 /* Asks for each unit's port, and for a page if one of them speaks HTTP. */
 bool new_prompt_probes(struct wizard *wizard);
-/* Fails if the controller can't reach the port of a unit that runs on the server. */
-bool new_check_ports(struct wizard *wizard, const struct new_server *server);
+/* Completes the probes, once the floating address is known. */
+bool new_settle_probes(struct wizard *wizard);
 void new_print_unnoticed(const struct wizard *wizard);
 /* Says which UDP ports a client should try at the floating address. */
 void new_print_udp_tests(const struct wizard *wizard);
+
+/* ---- probes/new_listen.c ---- */
+
+/* Returns the first server that runs the unit, or NULL. */
+const struct new_server *new_find_instance(
+    const struct wizard *wizard, const struct new_unit *unit);
+/* Finds the address at which the unit serves a port: that of its first instance, the floating one,
+ * or any other that it has bound. */
+void new_find_listener(
+    const struct wizard *wizard, const struct new_unit *unit, int port,
+    char address[INET6_ADDRSTRLEN]);
+bool new_is_at_floating(const struct wizard *wizard, const char *address);
+/* Sets the unit's `listen`. The floating address must be known. */
+bool new_choose_listen(struct wizard *wizard, struct new_unit *unit);
+/* Fails if the controller can't reach a port that it would probe at the server's address. */
+bool new_check_ports(struct wizard *wizard, const struct new_server *server);
+
+/* ---- probes/new_page.c ---- */
+
+bool new_is_https_port(int port);
+/* Asks for a page if a unit speaks HTTP. Proposes only one that passes now. */
+bool new_prompt_page(struct wizard *wizard);
+
+/* ---- new_policy.c ---- */
+
+/* Returns the name of the shipped policy that the new group's policy extends. */
+const char *new_choose_base(const struct wizard *wizard);
+/* These return the text of that file, and a free path for it; both malloc'd. */
+char *new_format_policy(const char *base);
+char *new_choose_policy_path(const struct wizard *wizard);
+bool new_is_unedited_policy(const char *path);
+/* Returns true if the group's policy is the shipped policy `name`, or extends it directly. */
+bool new_has_policy(const struct config_group *group, const char *name);
 
 /* ---- new_files.c ---- */
 
 /* Sets `same_files` from the option or to the units' configuration, and `accepted` to the keys that
  * a package has generated there. */
 bool new_choose_same_files(struct wizard *wizard);
+/* Returns true if each server keeps its own data, so that a move leaves the data behind. */
+bool new_keeps_data_local(const struct wizard *wizard);
 void new_print_files_plan(const struct wizard *wizard);
 
 /* ---- new_address.c ---- */
@@ -276,6 +315,8 @@ bool new_is_in_pool(const struct wizard *wizard);
 const struct new_server *new_get_ranked_server(const struct wizard *wizard, int rank);
 /* Prints what the new group can't do without the controller. */
 void new_print_dependence(const struct wizard *wizard);
+/* Warns of each mail server or webhook for messages that depends on the new group's servers. */
+void new_check_alarms(const struct wizard *wizard);
 
 /* ---- new_pool.c ---- */
 
@@ -450,7 +491,7 @@ bool new_has_webhook(const struct wizard *wizard);
 bool new_load_config(struct wizard *wizard);
 void new_build_paths(struct wizard *wizard);
 void new_print_group(const struct wizard *wizard, FILE *out);
-/* Writes the ssh key and known hosts, or the passwords, and the draft: the complete new
+/* Writes the policy, the ssh key and known hosts or the passwords, and the draft: the complete new
  * configuration under a temporary name. */
 bool new_write_files(struct wizard *wizard);
 bool new_write_draft(struct wizard *wizard);

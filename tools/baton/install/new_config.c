@@ -71,6 +71,7 @@ void new_build_paths(struct wizard *wizard)
     wizard->public_key = text_format_alloc("%s.pub", wizard->key);
     wizard->known_hosts = text_format_alloc("%s/%s.known_hosts", wizard->folder, wizard->group);
     wizard->draft = text_format_alloc("%s.new-%d", wizard->file, (int)getpid());
+    wizard->policy = new_choose_policy_path(wizard);
 }
 
 void new_print_escaped(FILE *out, const char *before, const char *text, const char *after)
@@ -118,6 +119,9 @@ static void print_service(const struct wizard *wizard, FILE *out, const char *be
         new_print_escaped(out, before, unit->name, "\"");
         if (unit->port != 0) {
             fprintf(out, " port=\"%d\"", unit->port);
+        }
+        if (unit->listen != NULL) {
+            fprintf(out, " listen=\"%s\"", unit->listen);
         }
         if (unit->greeting != NULL) {
             new_print_escaped(out, " expect=\"", unit->greeting, "\"");
@@ -266,13 +270,12 @@ static void print_settings(const struct wizard *wizard, FILE *out)
     bool is_unmounted = wizard->share[0] != '\0' && !wizard->share_mounted;
     bool needs_sudo = new_needs_sudo(wizard);
 
+    fprintf(out, "    <policy file=\"%s\">", strrchr(wizard->policy, '/') + 1);
     if (wizard->has_mail_policy) {
-        fputs("    <policy file=\"" NEW_MAIL_POLICY "\">", out);
         print_mail_settings(wizard, out);
-    } else if (is_unmounted || needs_sudo || wizard->same_files[0] != '\0') {
-        fputs("    <policy>", out);
-    } else {
-        return;
+    }
+    if (new_keeps_data_local(wizard)) {
+        fputs("<set name=\"failback\" value=\"false\"/>", out);
     }
     if (wizard->same_files[0] != '\0') {
         new_print_escaped(out, "<set name=\"same_files\" value=\"", wizard->same_files, "\"/>");
@@ -516,9 +519,21 @@ static bool write_transport_files(struct wizard *wizard)
     return new_needs_key(wizard) ? write_ssh_files(wizard) : new_write_draft(wizard);
 }
 
+static bool write_policy(struct wizard *wizard)
+{
+    char *text = new_format_policy(new_choose_base(wizard));
+
+    wizard->policy_made = write_text_file(wizard, wizard->policy, text);
+    free(text);
+    return wizard->policy_made;
+}
+
 bool new_write_files(struct wizard *wizard)
 {
     umask(022); /* batond must read these files, and refuses them if others can write them. */
+    if (!write_policy(wizard)) {
+        return false;
+    }
     if (new_has_webhook(wizard)) {
         char *path = text_format_alloc("%s/" WEBHOOK_FILE, wizard->folder);
 
@@ -549,6 +564,9 @@ bool new_commit_config(struct wizard *wizard)
 bool new_remove_files(struct wizard *wizard)
 {
     unlink(wizard->draft);
+    if (wizard->policy_made) {
+        unlink(wizard->policy);
+    }
     if (wizard->webhook_file != NULL) {
         unlink(wizard->webhook_file);
     }

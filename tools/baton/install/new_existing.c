@@ -111,7 +111,7 @@ static void describe_policy(json_t *values, const struct config_group *group)
         add_value(values, "unit", "dovecot.service");
         add_value(values, "port", get_setting(group, "smtp_port", "25"));
         add_value(values, "port", get_setting(group, "imap_port", "143"));
-    } else if (new_has_policy(group, "smartermail-nlb")) {
+    } else if (new_has_policy(group, NEW_NLB_POLICY)) {
         add_value(values, "unit", get_setting(group, "service", "MailService"));
         add_value(values, "nlb", "yes");
     }
@@ -352,7 +352,7 @@ static void compare_service(struct comparison *c, const struct args *args)
     } else if (n_named > 0 && get_value(c->values, "unit", n_named) != NULL) {
         add_difference(c, "with", NEW_NONE);
     }
-    if (new_has_policy(c->group, "smartermail-nlb")) {
+    if (new_has_policy(c->group, NEW_NLB_POLICY)) {
         return; /* That policy has its own probes. */
     }
     ports = split_list(args->ports, ", ");

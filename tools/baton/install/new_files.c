@@ -62,6 +62,14 @@ bool new_choose_same_files(struct wizard *wizard)
     return true;
 }
 
+bool new_keeps_data_local(const struct wizard *wizard)
+{
+    bool has_data =
+        wizard->shape == NEW_SHARE || (wizard->shape == NEW_PROXY && wizard->has_mail_policy);
+
+    return has_data && wizard->share[0] == '\0';
+}
+
 void new_print_files_plan(const struct wizard *wizard)
 {
     if (wizard->same_files[0] != '\0') {
@@ -77,5 +85,12 @@ void new_print_files_plan(const struct wizard *wizard)
     }
     if (wizard->share[0] == '\0' && wizard->shape != NEW_DISK) {
         fprintf(wizard->out, "  - copy no data: without a share, each server keeps its own data\n");
+    }
+    if (new_keeps_data_local(wizard)) {
+        fprintf(
+            wizard->out,
+            "  - switch the automatic failback off: it would take clients away from the data that "
+            "they\n"
+            "    have written since a failover. Copy that data first, then run: baton failback\n");
     }
 }

@@ -348,13 +348,14 @@ static bool prompt_resources(struct wizard *wizard)
     new_sum_up_units(wizard);
     if (wizard->on_windows) {
         return prompt_address(wizard) && new_prompt_nlb(wizard) &&
-               (new_uses_nlb_policy(wizard) || new_prompt_probes(wizard)) &&
+               (new_uses_nlb_policy(wizard) ||
+                (new_prompt_probes(wizard) && new_settle_probes(wizard))) &&
                prompt_windows_share(wizard);
     }
     if (wizard->args->nlb != NULL) {
         return new_fail(wizard, BATON_INVALID, "--nlb is only for Windows servers");
     }
-    return new_prompt_probes(wizard) && prompt_address(wizard) &&
+    return new_prompt_probes(wizard) && prompt_address(wizard) && new_settle_probes(wizard) &&
            (!has_share || prompt_share_path(wizard)) &&
            (wizard->shape != NEW_DISK || prompt_disk(wizard));
 }

@@ -26,11 +26,6 @@ bool new_is_in_mail_policy(const struct wizard *wizard, const struct new_unit *u
 
 /* ---- Units of other groups ---- */
 
-bool new_has_policy(const struct config_group *group, const char *name)
-{
-    return group->policy_file != NULL && strstr(group->policy_file, name) != NULL;
-}
-
 static bool group_manages_unit(const struct config_group *group, const char *unit)
 {
     for (int i = 0; i < group->n_resources; i++) {
@@ -48,7 +43,7 @@ static bool group_manages_unit(const struct config_group *group, const char *uni
     if (new_has_policy(group, NEW_MAIL_POLICY)) {
         return new_get_mail_port(unit) != 0;
     }
-    return new_has_policy(group, "smartermail") && strcmp(unit, "MailService") == 0;
+    return strcmp(unit, "MailService") == 0 && new_has_policy(group, NEW_NLB_POLICY);
 }
 
 const char *new_find_unit_group(
@@ -383,12 +378,15 @@ static int count_instances(const struct wizard *wizard, const struct new_unit *u
     return count;
 }
 
+/* The mail policy probes each server at its own address. */
 static bool listens_on(const struct wizard *wizard, const struct new_unit *unit, int port)
 {
-    char text[16];
+    char text[16], address[INET6_ADDRSTRLEN];
 
     snprintf(text, sizeof text, "%d", port);
-    return new_has_unit_fact(wizard, unit->name, "listens", text);
+    new_find_listener(wizard, unit, port, address);
+    return new_has_unit_fact(wizard, unit->name, "listens", text) &&
+           strcmp(address, new_find_instance(wizard, unit)->address) == 0;
 }
 
 int new_choose_mail_port(const struct wizard *wizard, const struct new_unit *unit)
@@ -481,7 +479,8 @@ static bool set_mail_policy(struct wizard *wizard, const char *answer)
 
 bool new_prompt_mail_policy(struct wizard *wizard)
 {
-    static const char needs[] = "needs Postfix on port 25 and Dovecot on port 143 or 993";
+    static const char needs[] =
+        "needs Postfix on port 25 and Dovecot on port 143 or 993, at each server's own address";
     const char *standby = propose_standby(wizard);
     struct question question = {
         "Use the mail policy (hot, cold or none)?",

@@ -119,7 +119,7 @@ void new_print_smartermail(const struct wizard *wizard, FILE *out)
     const char *pool = new_smartermail_setting(wizard, "pool");
     const char *web_port = new_smartermail_setting(wizard, "web_port");
 
-    fprintf(out, "    <policy file=\"smartermail-nlb.lua\">\n");
+    fprintf(out, "    <policy file=\"%s\">\n", strrchr(wizard->policy, '/') + 1);
     print_setting(out, "interface", wizard->interface, "");
     print_setting(out, "service", wizard->unit, "MailService");
     print_setting(out, "pool", pool != NULL ? pool : "", "SmarterMail");

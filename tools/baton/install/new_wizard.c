@@ -71,6 +71,7 @@ void new_wizard_fini(struct wizard *wizard)
     free(wizard->known_hosts);
     free(wizard->old_known_hosts);
     free(wizard->draft);
+    free(wizard->policy);
     free(wizard->webhook_file);
 }
 

@@ -18,7 +18,7 @@ is_infrastructure() {
     esac
 }
 
-# Prints "INODE KIND PORT" for each listening socket. Any user can put a forged line into the name of a process or of a
+# Prints "INODE KIND PORT ADDRESS" for each listening socket. Any user can put a forged line into the name of a process or of a
 # Unix socket. So ss prints no processes, and is asked again for each path.
 list_sockets() {
     ss -Hlne --tcp --udp | while read -r protocol _ _ _ endpoint details; do
@@ -29,8 +29,8 @@ list_sockets() {
         *) kind=udp ;;
         esac
         inode=${details#*ino:}
-        printf '%s\n' "${inode%% *} $kind ${endpoint##*:}"
-    done
+        printf '%s\n' "${inode%% *} $kind ${endpoint##*:} ${endpoint%:*}"
+    done | sed 's/%.*//; s/[][]//g; s/::ffff://'
     ss -Hln --unix | awk '$1 == "u_str" { print $5 }' | grep -Ex '/run/[[:alnum:]/._-]+' | grep -v '^/run/user/' |
         while read -r path; do
             ss -Hln --unix src "$path" | awk '{ print $6, "unix", $5 }'
@@ -57,13 +57,13 @@ list_socket_owners() {
         }'
 }
 
-# Prints "KIND UNIT PORT" for each listener, lowest port first. KIND is listens (TCP), loopback (TCP that other machines
-# can't reach), udp, or unix with a path instead of the port.
+# Prints "KIND UNIT PORT ADDRESS" for each listener, lowest port first. KIND is listens (TCP), loopback (TCP that other
+# machines can't reach), udp, or unix with a path instead of the port.
 list_listeners() {
     {
         list_sockets
         list_socket_owners
-    } | awk 'NF == 3 { kind[$1] = $2; port[$1] = $3 }
+    } | awk 'NF >= 3 { kind[$1] = $2; port[$1] = $3 " " $4 }
         NF == 2 && ($1 in kind) { print kind[$1], $2, port[$1] }' | sort -k 3n | uniq
 }
 
@@ -128,6 +128,65 @@ find_configured_ports() {
         ports=$(getent services "$(systemctl show --value -p User -- "$1")/tcp" | awk '{ print $2 + 0 }')
     fi
     printf '%s\n' "$ports" | grep .
+}
+
+# print_sites SERVICE UNIT: reads a configuration like that of nginx, Apache or HAProxy. Reports "site SERVICE PORT NAME"
+# for each virtual host, and "binds SERVICE PORT ADDRESS" for each address to listen on, with the port 0 if it has none.
+print_sites() {
+    read_configuration "$2" | sed 's/#.*//' | tr 'A-Z;{}<>,="'\' 'a-z\n\n\n\n\n    ' | SERVICE=$1 awk '
+        function end_block(    port, name, i, k) {
+            for (i = 1; i <= split(ports == "" ? 80 : ports, port); i++)
+                for (k = 1; k <= split(names, name); k++)
+                    print "site", ENVIRON["SERVICE"], port[i], name[k]
+            ports = names = ""
+        }
+        function add_endpoint(address,    port) {
+            port = 0
+            if (address ~ /^([0-9.*]*:|\[.*]:|:::)?[0-9]+$/) {
+                port = address
+                sub(/.*:/, "", port)
+                sub(/:?[0-9]+$/, "", address)
+                ports = ports " " port
+            }
+            gsub(/[][]/, "", address)
+            if (address ~ /^[0-9a-f]+[.:][0-9a-f.:]+$/)
+                print "binds", ENVIRON["SERVICE"], port, address
+        }
+        function add_name(name) {
+            sub(/^(https?:\/\/|\.)/, "", name)
+            sub(/:[0-9]+$/, "", name)
+            if (name ~ /^[a-z0-9][a-z0-9.-]*$/ && name ~ /[a-z]/ && name != "localhost")
+                names = names " " name
+        }
+        $1 ~ /^(\/?virtualhost|frontend|backend)$/ || ($1 == "server" && NF == 1) { end_block() }
+        $1 == "listen" && NF == 2 && $2 ~ /^[a-z][^:]*$/ { end_block() }
+        $1 ~ /^(listen|listenstream|listen_addresses|bind|bind-address|virtualhost)$/ {
+            for (i = 2; i <= NF; i++)
+                add_endpoint($i)
+        }
+        $1 == "server_name" || $1 == "servername" {
+            for (i = 2; i <= NF; i++)
+                add_name($i)
+        }
+        sub(/.*(hdr(_dom)?\(host\)( lower)?|ssl_fc_sni|ssl_sni)( +-i| +-m +str| +-m +dom)*/, "") { add_name($1) }
+        END { end_block() }'
+}
+
+# print_first_line ADDRESS PORT: reports how the port's greeting begins, or else its response to an HTTP request.
+print_first_line() {
+    # shellcheck disable=SC2016  # for bash
+    timeout 8 bash -c 'exec 3<>"/dev/tcp/$0/$1" || exit
+        if ! read -r -t 2 -n 8 line <&3; then
+            printf "HEAD / HTTP/1.0\r\n\r\n" >&3
+            read -r -t 2 -n 8 line <&3
+        fi
+        printf "first-line %s\n" "$line"' "$1" "$2"
+}
+
+# print_redirect ADDRESS URL: requests the page from that address, and reports the target of a redirect.
+print_redirect() {
+    case $1 in *:*) set -- "[$1]" "$2" ;; esac
+    curl -qgksSf --noproxy '*' --max-time 10 --connect-to "::$1:" -o /dev/null -w 'redirect %{redirect_url}\n' --url "$2"
 }
 
 # list_configured_units PATH…: prints the units of those files or drop-ins that have a port in their configuration.
@@ -265,7 +324,7 @@ print_configuration() {
 print_companions() {
     endpoints=$(list_used_endpoints "$1" | tr '\n' ' ')
     siblings=$(list_package_units "$1" | tr '\n' ' ')
-    printf '%s\n' "$listeners" | while read -r kind unit port; do
+    printf '%s\n' "$listeners" | while read -r kind unit port _; do
         relation=companion
         if [ -z "$unit" ] || is_in "$unit" "$seen" || is_infrastructure "$unit"; then
             continue
@@ -286,11 +345,14 @@ print_companions() {
 # Prints the lines of $listeners for the members of the unit $1, under its name. Sets $receives_mail.
 print_ports() {
     receives_mail=false
-    while read -r kind unit port; do
+    while read -r kind unit port address; do
         if [ "$kind" = unix ] || ! is_in "$unit" "$seen"; then
             continue
         fi
         printf '%s\n' "$kind $1 $port"
+        if [ "$kind" = listens ]; then
+            printf '%s\n' "bound $1 $port $address"
+        fi
         if is_in "$port" "$SMTP_PORTS"; then
             receives_mail=true
         fi
@@ -310,6 +372,7 @@ print_service_facts() {
             for port in $(find_configured_ports "$member"); do
                 printf '%s\n' "configured $service $port"
             done
+            print_sites "$service" "$member"
         done
         print_ports "$service"
         print_companions "$service"
@@ -351,6 +414,9 @@ print_server_facts() {
     systemd-detect-virt --quiet --container || systemd-detect-virt --vm | sed '/^none$/d; s/^/hypervisor /'
     findmnt -rn -o TARGET -t nfs,nfs4,cifs,smb3,ceph,fuse.glusterfs,gfs2,ocfs2 | sed 's/^/mount /'
     list_candidate_disks 2>/dev/null
+    if command -v curl >/dev/null; then
+        echo 'program curl'
+    fi
     ip -o address show scope global | while read -r _ link _ address rest; do
         echo "address $address $link"
         case $rest in *secondary*) echo "secondary $address" ;; esac

@@ -1,11 +1,11 @@
-/* Chooses what Baton probes of each unit: a port, its greeting, and a web page. Also says what
- * these probes will not notice. */
-#include "new.h"
+/* Chooses what Baton probes of each unit: a port and its greeting. Also says what
+ * the probes will not notice. */
+#include "baton/install/new.h"
 
 #include "base/names.h"
 #include "base/text.h"
+#include "live/curl.h"
 
-#include <curl/curl.h>
 #include <errno.h>
 #include <netdb.h>
 #include <stdlib.h>
@@ -13,10 +13,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define CONNECT_S      5
-#define LISTEN_S       2 /* time for a greeting, or for a response */
-#define PAGE_S         10L
-
+#define LISTEN_S       2     /* time for a greeting, or for a response */
 #define EPHEMERAL_PORT 32768 /* from here up, a UDP socket is usually that of a client */
 
 /* The ports whose protocol lua/loader/port_probes.lua speaks, the most telling first. */
@@ -38,11 +35,6 @@ static int rank_port(int port)
 static bool is_protocol_known(const struct wizard *wizard, const struct new_unit *unit)
 {
     return rank_port(unit->port) < N_SPOKEN || new_is_in_mail_policy(wizard, unit);
-}
-
-static bool is_https_port(int port)
-{
-    return port == 443 || port == 8443;
 }
 
 /* Returns 0 unless the text is a port number. */
@@ -91,25 +83,23 @@ bool new_can_connect(const char *address, int port, int timeout_s)
     return fd >= 0;
 }
 
-/* Returns the address of the first server that runs the unit, or NULL. */
-static const char *find_instance(const struct wizard *wizard, const struct new_unit *unit)
-{
-    for (int i = 0; i < wizard->n_servers; i++) {
-        if (unit->on[i].runs) {
-            return wizard->server[i].address;
-        }
-    }
-    return NULL;
-}
-
 /* ---- The port ---- */
 
-/* Returns the best port that the controller can reach, else the best of the others, else 0. */
+/* The controller may have no route to the floating address, which clients use. */
+static bool is_port_usable(const struct wizard *wizard, const struct new_unit *unit, int port)
+{
+    char address[INET6_ADDRSTRLEN];
+
+    new_find_listener(wizard, unit, port, address);
+    return new_is_at_floating(wizard, address) || new_can_connect(address, port, LISTEN_S);
+}
+
+/* Returns the best port that Baton can reach, else the best of the others, else 0. */
 static int propose_port(const struct wizard *wizard, const struct new_unit *unit)
 {
-    const char *address = find_instance(wizard, unit), *text;
-    json_t *ports =
-        new_list_unit_facts(wizard, unit->name, address != NULL ? "listens" : "configured");
+    bool runs = new_find_instance(wizard, unit) != NULL;
+    json_t *ports = new_list_unit_facts(wizard, unit->name, runs ? "listens" : "configured");
+    const char *text;
     int best = 0, best_rank = 0;
     json_t *value;
 
@@ -120,8 +110,7 @@ static int propose_port(const struct wizard *wizard, const struct new_unit *unit
         if (best != 0 && rank >= best_rank) {
             continue;
         }
-        if (address != NULL && json_object_size(ports) > 1 &&
-            !new_can_connect(address, port, LISTEN_S)) {
+        if (runs && json_object_size(ports) > 1 && !is_port_usable(wizard, unit, port)) {
             rank += N_SPOKEN + 1;
         }
         if (best == 0 || rank < best_rank) {
@@ -180,7 +169,7 @@ static bool prompt_port(struct wizard *wizard, struct new_unit *unit)
     if (port != 0) {
         snprintf(proposal, sizeof proposal, "%d", port);
     }
-    if (find_instance(wizard, unit) == NULL) {
+    if (new_find_instance(wizard, unit) == NULL) {
         fprintf(wizard->out, "%s does not run, so its port can't be tested now.\n", unit->name);
     }
     if (wizard->n_units > 1) {
@@ -190,154 +179,61 @@ static bool prompt_port(struct wizard *wizard, struct new_unit *unit)
     return new_get_answer(wizard, &question);
 }
 
-/* Sets the unit's `greeting` or `speaks_http`. Only a standard greeting is used, because any other
- * may differ between servers or versions. */
-static void observe_protocol(struct new_unit *unit, const char *address)
+/* Reads the port's greeting, or else its response to an HTTP request. */
+static void read_first_line(const struct new_unit *unit, char line[NEW_WORD_SIZE])
 {
-    static const char *const greetings[] = {"220", "* OK", "+OK", "SSH-", NULL};
     static const char request[] = "HEAD / HTTP/1.0\r\n\r\n";
-    int fd = connect_to(address, unit->port, LISTEN_S);
-    char line[512] = "";
-    bool is_silent;
+    int fd = connect_to(unit->address, unit->port, LISTEN_S);
 
     if (fd < 0) {
         return;
     }
-    is_silent = recv(fd, line, sizeof line - 1, 0) < 0;
+    if (recv(fd, line, NEW_WORD_SIZE - 1, 0) < 0 &&
+        send(fd, request, strlen(request), MSG_NOSIGNAL) > 0) {
+        recv(fd, line, NEW_WORD_SIZE - 1, 0);
+    }
+    close(fd);
+}
+
+/* Like read_first_line, but on the server: the controller may have no route to the address. */
+static void read_line_there(
+    struct wizard *wizard, struct new_server *server, const struct new_unit *unit,
+    char line[NEW_WORD_SIZE])
+{
+    char port[16];
+
+    snprintf(port, sizeof port, "%d", unit->port);
+    if (new_inspect_server(
+            wizard, server, "probe the port", "print_first_line", unit->address, port) &&
+        new_get_property(server, "first-line", 0) != NULL) {
+        text_copy(line, NEW_WORD_SIZE, new_get_property(server, "first-line", 0));
+    }
+}
+
+/* Sets the unit's `address`, and its `greeting` or `speaks_http`. Only a standard greeting is used,
+ * because any other may differ between servers or versions. */
+static void find_protocol(struct wizard *wizard, struct new_unit *unit)
+{
+    static const char *const greetings[] = {"220", "* OK", "+OK", "SSH-", NULL};
+    const struct new_server *server = new_find_instance(wizard, unit);
+    char line[NEW_WORD_SIZE] = "";
+
+    new_find_listener(wizard, unit, unit->port, unit->address);
+    unit->speaks_http = unit->port == 80 || unit->port == 8080 || new_is_https_port(unit->port);
+    if (server == NULL || unit->port == 0 || is_protocol_known(wizard, unit)) {
+        return;
+    }
+    if (strcmp(unit->address, server->address) == 0) {
+        read_first_line(unit, line);
+    } else {
+        read_line_there(wizard, &wizard->server[server - wizard->server], unit, line);
+    }
     for (int i = 0; greetings[i] != NULL; i++) {
         if (strstr(line, greetings[i]) == line) {
             unit->greeting = greetings[i];
         }
     }
-    if (is_silent && send(fd, request, strlen(request), MSG_NOSIGNAL) > 0) {
-        unit->speaks_http = recv(fd, line, sizeof line - 1, 0) > 0 && strstr(line, "HTTP/") == line;
-    }
-    close(fd);
-}
-
-static void find_protocol(const struct wizard *wizard, struct new_unit *unit)
-{
-    const char *address = find_instance(wizard, unit);
-
-    unit->speaks_http = unit->port == 80 || unit->port == 8080 || is_https_port(unit->port);
-    if (address != NULL && unit->port != 0 && !is_protocol_known(wizard, unit)) {
-        observe_protocol(unit, address);
-    }
-}
-
-/* ---- The page ---- */
-
-static size_t discard_body(char *bytes, size_t size, size_t count, void *context)
-{
-    (void)bytes;
-    (void)context;
-    return size * count;
-}
-
-/* Requests a path or URL from the server as the probe will. Fails unless its status is below 400.
- */
-static bool check_page(
-    struct wizard *wizard, struct new_unit *unit, const char *address, const char *page)
-{
-    const char *scheme = is_https_port(unit->port) ? "https" : "http";
-    char *host =
-        strchr(address, ':') != NULL ? text_format_alloc("[%s]", address) : strdup(address);
-    char *url = text_format_alloc("%s://%s:%d%s", scheme, host, unit->port, page);
-    char *route = text_format_alloc("::%s:", host);
-    struct curl_slist *routes = curl_slist_append(NULL, route);
-    char why[CURL_ERROR_SIZE] = "";
-    CURL *easy = curl_easy_init();
-    long status = 0;
-    bool ok;
-
-    curl_easy_setopt(easy, CURLOPT_URL, page[0] == '/' ? url : page);
-    curl_easy_setopt(easy, CURLOPT_CONNECT_TO, routes);
-    curl_easy_setopt(easy, CURLOPT_PROXY, "");
-    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
-    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
-    curl_easy_setopt(easy, CURLOPT_TIMEOUT, PAGE_S);
-    curl_easy_setopt(easy, CURLOPT_FAILONERROR, 1L);
-    curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, why);
-    curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, discard_body);
-    ok = curl_easy_perform(easy) == CURLE_OK;
-    curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
-    unit->page_redirects = ok && status >= 300;
-    curl_easy_cleanup(easy);
-    curl_slist_free_all(routes);
-    free(route);
-    free(url);
-    free(host);
-    return ok || new_fail(
-                     wizard, BATON_REFUSED, "the page %s fails on %s: %s. Choose one that works",
-                     page, address, why);
-}
-
-static bool set_page(struct wizard *wizard, const char *answer)
-{
-    struct new_unit *unit = wizard->asked;
-    const char *address = find_instance(wizard, unit);
-    bool is_page = answer[0] == '/' || strstr(answer, "http://") == answer ||
-                   strstr(answer, "https://") == answer;
-
-    if (strcmp(answer, NEW_NONE) == 0) {
-        return true;
-    }
-    if (!is_page || strlen(answer) >= sizeof unit->page) {
-        return new_fail(
-            wizard, BATON_INVALID, "%s is not a path like /health, a URL, or " NEW_NONE, answer);
-    }
-    if (unit->port == 0) {
-        return new_fail(
-            wizard, BATON_INVALID, "--page needs the port of %s: add --port", unit->name);
-    }
-    if (address != NULL && !check_page(wizard, unit, address, answer)) {
-        return false;
-    }
-    text_copy(unit->page, sizeof unit->page, answer);
-    return true;
-}
-
-/* Returns the first unit that speaks HTTP, else the first with a port, else the first. */
-static struct new_unit *find_web_unit(struct wizard *wizard)
-{
-    struct new_unit *found = wizard->units;
-
-    for (struct new_unit *unit = wizard->units; unit < wizard->units + wizard->n_units; unit++) {
-        if (unit->speaks_http) {
-            return unit;
-        }
-        if (found->port == 0 && unit->port != 0) {
-            found = unit;
-        }
-    }
-    return found;
-}
-
-/* Proposes only a page that passes now. */
-static bool prompt_page(struct wizard *wizard)
-{
-    struct question question = {
-        "Which page shall Baton probe (a path, a URL, or none)?",
-        "--page",
-        wizard->args->page,
-        NEW_NONE,
-        NEW_NONE,
-        set_page};
-    struct new_unit *unit = find_web_unit(wizard);
-    const char *address = find_instance(wizard, unit);
-
-    if (question.given == NULL && !unit->speaks_http) {
-        return true;
-    }
-    if (question.given == NULL && address != NULL) {
-        if (check_page(wizard, unit, address, "/")) {
-            question.suggestion = question.fallback = "/";
-        } else {
-            fprintf(wizard->out, "warning: %s.\n", wizard->error.text);
-        }
-    }
-    wizard->asked = unit;
-    return new_get_answer(wizard, &question);
+    unit->speaks_http = strstr(line, "HTTP/") == line;
 }
 
 bool new_prompt_probes(struct wizard *wizard)
@@ -357,29 +253,17 @@ bool new_prompt_probes(struct wizard *wizard)
         }
         find_protocol(wizard, &wizard->units[i]);
     }
-    if (!prompt_page(wizard)) {
-        return false;
-    }
-    for (struct new_unit *unit = wizard->units; unit < wizard->units + wizard->n_units; unit++) {
-        if (unit->speaks_http && unit->page[0] == '\0' && !is_protocol_known(wizard, unit)) {
-            unit->greeting = "HTTP/";
-        }
-    }
-    return true;
+    return new_prompt_page(wizard);
 }
 
-bool new_check_ports(struct wizard *wizard, const struct new_server *server)
+bool new_settle_probes(struct wizard *wizard)
 {
-    for (int i = 0; i < wizard->n_units; i++) {
-        const struct new_unit *unit = &wizard->units[i];
-        bool must_answer = unit->port != 0 && unit->on[server - wizard->server].runs;
-
-        if (must_answer && !new_can_connect(server->address, unit->port, CONNECT_S)) {
-            return new_fail(
-                wizard, BATON_REFUSED,
-                "%s runs on %s, but %s port %d does not answer: %s. Baton would restart it. Let it "
-                "listen on all addresses and open the firewall, or use --port none",
-                unit->name, server->name, server->address, unit->port, strerror(errno));
+    for (struct new_unit *unit = wizard->units; unit < wizard->units + wizard->n_units; unit++) {
+        if (!new_is_in_mail_policy(wizard, unit) && !new_choose_listen(wizard, unit)) {
+            return false;
+        }
+        if (unit->speaks_http && unit->page[0] == '\0' && !is_protocol_known(wizard, unit)) {
+            unit->greeting = "HTTP/";
         }
     }
     return true;
@@ -394,11 +278,13 @@ static void print_unprobed(
 {
     json_t *ports = new_list_unit_facts(wizard, unit->name, kind), *value;
     char list[NEW_WORD_SIZE] = "";
+    struct url_origin page;
+    int page_port = probed != 0 && curl_parse_origin(unit->page, 0, &page) ? page.port : probed;
     const char *port;
 
     json_object_foreach(ports, port, value)
     {
-        if (parse_port(port) != probed) {
+        if (parse_port(port) != probed && parse_port(port) != page_port) {
             names_append(list, sizeof list, port);
         }
     }
@@ -420,6 +306,11 @@ static void print_unit_limits(const struct wizard *wizard, const struct new_unit
     } else if (!awaits_response) {
         fprintf(
             out, "  - that %s hangs: the probe of port %d only connects\n", unit->name, unit->port);
+    }
+    if (wizard->shape == NEW_PROXY && new_is_at_floating(wizard, unit->address)) {
+        fprintf(
+            out, "  - that %s hangs on a standby: it listens on the floating address\n",
+            unit->name);
     }
     if (has_page && unit->page_redirects) {
         fprintf(
