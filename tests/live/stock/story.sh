@@ -19,7 +19,7 @@ OUTAGE_MAX_MS=15000 # besides the service's own start
 HANG_MAX_MS=180000  # the probe's patience, and a stop that may time out
 LAB_GROUP=app LAB_CLIENT=$HERE/client LAB_CLIENT_EVERY_MS=400 LAB_BATON_SECONDS=90
 EVIDENCE=$LAB_DIR/evidence RESULT=$LAB_BUILD/stock/$NAME
-export LAB_INTERFACE
+export LAB_CLIENTS_CARD
 declare -A OUTAGE_MS
 
 find_active() { tail -n 1 "$EVIDENCE/answers" | cut -d ' ' -f 2; }
@@ -72,6 +72,8 @@ play_reboot() { lab_reboot "$1" && wait_for 30 has_login "$1" && settles; }
 play_kill() { lab_ask with_connection kill_daemon "$@"; }
 play_hang() { lab_event hang && lab_ask suspend_daemon "$@"; }
 play_boot() { lab_boot "$1" && settles && wait_for 40 is_resolved; }
+play_cable() { lab_ask pull_cable "$1" "$(find_standby)"; }
+play_plug() { lab_plug_cable "$1" clients && settles && wait_for 40 is_resolved; }
 
 # The service's package stops and starts its units with the commands that debhelper writes, which start no disabled unit.
 # The next package takes until the service is back, or longer than an outage may last.
@@ -103,6 +105,8 @@ build_package() { # SERVER NAME SCRIPT=COMMAND…
 has_login() { on "$1" 'journalctl --boot --unit ssh | grep Accepted'; }
 
 is_resolved() { grep -h '^Subject:.*a failure' "$MAILBOX"/mail.* | tail -n 1 | grep resolved; }
+
+pull_cable() { lab_pull_cable "$1" clients && wait_for 60 lab_is_active "$2"; } # SERVER STANDBY
 
 kill_daemon() { # SERVER NAME
     local pid
@@ -169,7 +173,7 @@ finish() {
     mkdir -p "${RESULT%/*}"
     {
         printf '%s\t%s' "$TITLE" "$START_MS"
-        for chapter in kill restart move power failback; do printf '\t%s' "${OUTAGE_MS[$chapter]}"; done
+        for chapter in kill restart move cable power failback; do printf '\t%s' "${OUTAGE_MS[$chapter]:--}"; done
         echo
     } >"$RESULT"
 }
@@ -216,6 +220,11 @@ else
     check "the wizard has said that a hang goes unnoticed" grep ' hangs: ' "$LAB_DIR/wizard"
 fi
 if [ "$(find_active)" != server01 ]; then
+    play "a move back after that" failback server02
+fi
+if [[ " ${ANSWERS[*]} " == *" $LAB_FLOATING "* ]]; then
+    play "the clients' cable is pulled" cable server01
+    play "the cable is plugged in, and the failure is resolved" plug server01
     play "a move back after that" failback server02
 fi
 play "a power cut" power server01
