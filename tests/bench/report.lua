@@ -1,11 +1,11 @@
 -- Prints the figures of tools/bench side by side: report.lua text|json|html HEADING <RESULTS
 --
--- A line of RESULTS has the tab-separated fields BENCH SIDE TITLE KIND WHAT UNIT VALUES. SIDE is "now", "earlier" or
--- "rival", and TITLE is the name of its column. lib/common prints the other four fields.
+-- A line of RESULTS has the tab-separated fields BENCH SIDE TITLE KIND WHAT UNIT VALUES. SIDE is "now", "earlier",
+-- "rival" or "rival2", and TITLE is the name of its column. lib/common prints the other four fields.
 
 local quote = require "json".quote -- of lua/util
 
-local SIDES = { "now", "earlier", "rival" }
+local SIDES = { "now", "earlier", "rival", "rival2" }
 local TOLERANCE_PERCENT = 20 -- a smaller difference is often noise
 
 ---@alias Result { value: number|string, runs: number[]? }  the median of the runs, or the text of a note
@@ -18,6 +18,7 @@ local TOLERANCE_PERCENT = 20 -- a smaller difference is often noise
 ---@field now Result?
 ---@field earlier Result?
 ---@field rival Result?
+---@field rival2 Result?
 ---@field goal number?        the most for `now`
 ---@field rival_goal number?  the most for `now` divided by `rival`
 
@@ -56,6 +57,7 @@ local function read_benches()
             row[side] = { value = values }
         else
             row[side] = parse_runs(values)
+            row.kind, row.unit = kind, unit -- Another side may have begun the row with a note.
         end
     end
     return benches
@@ -101,6 +103,8 @@ local function format_goal(row)
     elseif row.rival_goal then
         local verdict = judge(get_ratio(row, "now", "rival"), row.rival_goal)
         return ("at most %s of the rival: %s"):format(row.rival_goal, verdict)
+    elseif row.now and row.now.value == "down" and (get_median(row, "rival") or get_median(row, "rival2")) then
+        return "to survive what a rival survives: missed"
     end
     return nil
 end
@@ -114,6 +118,8 @@ local COLUMNS = {
     { side = "rival" },
     { side = "now", divisor = "rival" },
     { side = "earlier", divisor = "rival" },
+    { side = "rival2" },
+    { side = "now", divisor = "rival2" },
 }
 
 local function format_result(row, side)
@@ -286,6 +292,7 @@ text { fill: var(--ink) }
 .median { stroke: var(--ink); stroke-width: 2 }
 .now { fill: #0a7d55; fill-opacity: .55 }
 .rival { fill: #d0782f; fill-opacity: .55 }
+.rival2 { fill: #3f6fd0; fill-opacity: .55 }
 .earlier { fill: none; stroke: var(--soft) }
 </style></head><body><h1>Baton, measured</h1>]]
 
