@@ -169,7 +169,7 @@ local function make_mail_check(smtp_per_second, has_mailbox_probe, recipient_pro
             if problem then
                 return false, problem, advice
             elseif found.jail_error or not found.client then
-                return true, "not checked: " .. (found.jail_error or "the node does not know the controller's address")
+                return "skipped", found.jail_error or "the node does not know the controller's address"
             end
             return true, "neither Postfix nor fail2ban blocks the probes"
         end,

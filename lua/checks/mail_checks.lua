@@ -26,7 +26,7 @@ local function check_mailboxes(prefix, node)
             ("on %s: move the mail to %s, and change that setting; see baton-floating-ip(7)")
                 :format(node.name, group.share)
     elseif result.out == "" then
-        return true, "not checked: the configuration files name no directory"
+        return "skipped", "the configuration files name no directory"
     end
     return true, "in " .. group.share
 end
@@ -45,7 +45,7 @@ end
 local function check_recipient(prefix, options, node)
     local recipient = mail_address.complete(options.recipient or find_recipient(prefix), node.address)
     if not recipient then
-        return true, "not checked: name a mailbox in the setting recipient"
+        return "skipped", "name a mailbox in the setting recipient"
     end
     local result = mail { proto = "smtp", host = node.address, port = options.port, recipient = recipient,
         timeout = 5, response_timeout = 30 }
@@ -54,11 +54,11 @@ local function check_recipient(prefix, options, node)
     if result.failed and (result.code or 0) >= 400 then
         return false, ("%s: %s"):format(recipient, result.detail), advice
     elseif not result.ok then -- A cold standby does not answer. If another node does not, its SMTP probe fails.
-        return true, "not checked: " .. result.detail
+        return "skipped", result.detail
     elseif is_unknown_recipient(result.out) then
         return false, ("%s is refused: %s"):format(recipient, result.out), advice
     elseif result.out:find "^[45]" then
-        return true, ("not checked: the controller may not send to %s: %s"):format(recipient, result.out)
+        return "skipped", ("the controller may not send to %s: %s"):format(recipient, result.out)
     end
     return true, recipient .. " is accepted"
 end

@@ -253,7 +253,7 @@ local delegations = {
         local result = remote.query_server(group.nodes[1],
             { command = remote.shell('findmnt -n -o FSTYPE -T "$1/."', group.share), timeout = 20 })
         if not result.ok then
-            return true, "not checked: " .. remote.format_error(result)
+            return "skipped", remote.format_error(result)
         elseif not result.out:find "nfs4" then
             return true, "the share is not on NFS 4"
         end

@@ -67,7 +67,7 @@ local function check_data(list, services, active)
     local result = inspect(active, LOCAL_FILES, services, table.concat(storage, "\n"),
         table.concat(findings.list_accepted(), "\n"))
     if result.code == NO_PROCESSES then
-        return true, "not checked: Baton sees no open files of the service on " .. active.name
+        return "skipped", "Baton sees no open files of the service on " .. active.name
     elseif not result.ok then
         return remote.to_unknown(result)
     end
@@ -154,11 +154,11 @@ local function find_unreached_port(active, r)
 end
 
 local function check_address(services, active)
-    local detail = "on " .. active.name
+    local unknown
     for _, r in ipairs(services) do
         local port = find_unreached_port(active, r)
         if port == nil then
-            detail = ("not checked: Baton can't tell where %s answers on %s"):format(r.name, active.name)
+            unknown = r
         elseif port and not findings.is_accepted("address:" .. port) then
             local advice = ("let %s listen on all addresses on each server, open the firewall, and restart it")
                 :format(r.name)
@@ -167,7 +167,10 @@ local function check_address(services, active)
                 findings.format_advice(advice, { "address:" .. port })
         end
     end
-    return true, detail
+    if unknown then
+        return "skipped", ("Baton can't tell where %s answers on %s"):format(unknown.name, active.name)
+    end
+    return true, "on " .. active.name
 end
 
 -- ---- The certificates --------------------------------------------------------------------------
@@ -282,7 +285,7 @@ local function check_certificates(list, services, node, has_address)
         local advice = ("install the renewed certificate on %s, and reload the service there"):format(node.name)
         return false, table.concat(texts, "; "), findings.format_advice(advice, found)
     elseif #valid == 0 and expects_certificate then
-        return true, "not checked: no port shows the controller a certificate here"
+        return "skipped", "no port shows the controller a certificate here"
     elseif #valid == 0 then
         return true, "no port of the service shows a certificate"
     end
@@ -319,7 +322,7 @@ function service_checks.make(list, find_active, has_address)
         local function run()
             local active = find_active()
             if not has_address(active) then
-                return true, "not checked: the service does not have the address yet"
+                return "skipped", "the service does not have the address yet"
             end
             return check_address(services, active)
         end

@@ -361,8 +361,14 @@ local function normalise_step_result(value, detail, more)
     return result, text, more
 end
 
+local CHECK_SKIPPED = 1 -- as in controller/readiness.c
+
 local function run_check(c, node)
-    local result, text, advice = normalise_step_result(c.run(get_node_argument(c, node, "each")))
+    local value, detail, more = c.run(get_node_argument(c, node, "each"))
+    if value == "skipped" then
+        return true, "not checked: " .. tostring(detail), CHECK_SKIPPED
+    end
+    local result, text, advice = normalise_step_result(value, detail, more)
     if result ~= true then
         advice = advice or c.advice
     end

@@ -123,13 +123,13 @@ end
 ---@return Resource[]
 function resource_merge.build(layers, find_module)
     local list, elements, flat = {}, {}, {}
-    local carries_addresses = false -- true if a resource brings the addresses with it, as an NLB node does
+    local of_policy = {}
     for i, items in ipairs(layers) do
         flat[i] = flatten(items, {})
-        if tables.find(flat[i], function(r) return r.address and r.kind ~= "address" end) then
-            carries_addresses = true
-        end
+        flatten(items, of_policy)
     end
+    -- A resource may bring the addresses with it, as an NLB node does.
+    local carries_addresses = tables.find(of_policy, function(r) return r.address and r.kind ~= "address" end)
     for _, element in ipairs(group.resources) do
         local name = MODULES[element.tag] or element.tag:gsub("%-", "_")
         local kind = find_module(name)
@@ -137,7 +137,7 @@ function resource_merge.build(layers, find_module)
             error(("%s: <%s> is not a kind of resource, and no %s.lua beside the configuration has a from_xml; see "
                 .. "baton-resources(7)"):format(element.where, element.tag, name), 0)
         elseif element.tag ~= "address" or not carries_addresses then
-            for _, r in ipairs(flatten(kind.from_xml(element), {})) do
+            for _, r in ipairs(flatten(kind.from_xml(element, of_policy), {})) do
                 table.insert(list, r)
                 elements[r] = element
             end

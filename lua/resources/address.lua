@@ -72,8 +72,15 @@ function address.floating(options)
     return list
 end
 
-local function has_address_text(values, ip)
-    for _, value in pairs(values) do
+-- Returns true if the address is a word of `value`, which may be a text or a table of texts.
+local function has_address_text(value, ip)
+    if type(value) == "table" then
+        for _, item in pairs(value) do
+            if has_address_text(item, ip) then
+                return true
+            end
+        end
+    elseif type(value) == "string" then
         for word in value:lower():gmatch "[%x.:]+" do
             if word == ip then
                 return true
@@ -83,8 +90,8 @@ local function has_address_text(values, ip)
     return false
 end
 
--- Returns true if another resource moves the address: an NLB node, or an OCF agent or commands that name it.
-local function is_moved_otherwise(ip)
+-- Returns true if another resource moves the address: an NLB node, or one whose definition names the address.
+local function is_moved_otherwise(ip, policy_resources)
     if remote.is_windows(group.nodes[1]) then
         return not tables.find(group.addresses, function(entry) return entry.interface end)
     end
@@ -92,7 +99,12 @@ local function is_moved_otherwise(ip)
         local is_agent = element.tag == "ocf" and (element.attributes.agent or ""):lower():find "ip"
         if is_agent and has_address_text(element.settings, ip) then
             return true
-        elseif element.tag == "commands" and has_address_text({ element.attributes.stop }, ip) then
+        elseif element.tag == "commands" and has_address_text(element.attributes.stop, ip) then
+            return true
+        end
+    end
+    for _, r in ipairs(policy_resources) do
+        if has_address_text(r.stop, ip) then
             return true
         end
     end
@@ -101,11 +113,12 @@ end
 
 --- Returns the resource of <address ip= interface= label=/>.
 ---@param element table  an entry of group.resources
+---@param policy_resources Resource[]  those that the policy defines
 ---@return Resource[]  empty if the address has no interface, and another resource moves it
-function address.from_xml(element)
+function address.from_xml(element, policy_resources)
     local cidr, interface = element.attributes.ip, element.attributes.interface
     local ip = cidr:match "^[^/]+"
-    if not interface and is_moved_otherwise(ip) then
+    if not interface and is_moved_otherwise(ip, policy_resources) then
         return {}
     end
     return address.floating { address = cidr, interface = interface }

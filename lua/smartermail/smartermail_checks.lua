@@ -78,7 +78,7 @@ end
 
 local function check_failover_json(node, found)
     if not found.lines then
-        return true, "not checked: this version has JSON settings, whose failover format is not documented"
+        return "skipped", "this version has JSON settings, whose failover format is not documented"
     end
     local advice = ("Baton does not write %s: edit it on %s when `baton init` or `baton migrate` asks you to")
         :format(found.path, node.name)
@@ -273,7 +273,7 @@ local function add_licence_check(spec, add)
             .. "Licensing. Then update the setting licence_until",
         run = function()
             if not spec.licence_until then
-                return true, 'not checked; for a reminder, add <set name="licence_until" value="2027-06-30"/>'
+                return "skipped", 'for a reminder, add <set name="licence_until" value="2027-06-30"/>'
             end
             local left = smartermail.days_until(spec.licence_until)
             return left >= math.max(spec.licence_days, 1), ("until %s, %d days"):format(spec.licence_until, left)
@@ -563,7 +563,7 @@ local function add_whitelist_reminder(add)
     if ip and not limits.is_in_networks(ip, PRIVATE) then
         add { name = "ids", title = "a reminder about SmarterMail's IDS rules", on = "group",
             run = function()
-                return true, "not checked: unless the controller has a private IPv4 address, add it to "
+                return "skipped", "unless the controller has a private IPv4 address, add it to "
                     .. "SmarterMail's whitelist (Settings, Security), or its probes may be blocked"
             end }
     end

@@ -445,8 +445,8 @@ function hook(event) end
 ---@class CheckSpec
 ---@field name string
 ---@field title? string    the condition as a statement, such as "the clocks are in step" (default: the name)
----@field run fun(node?: Node): boolean|Result|nil, string?, string?  returns whether the check passed (nil: unknown), a
----   detail, and advice. May wait. A pass whose detail begins with "not checked" is shown as that, and fails nothing
+---@field run fun(node?: Node): boolean|Result|"skipped"|nil, string?, string?  returns whether the check passed (nil:
+---   unknown), a detail, and advice. May wait. "skipped": it had nothing to go by, and is shown as "not checked"
 ---@field advice? string   the advice to show if the check fails and `run` returns none
 ---@field on? "each"|"group"  run the check for each node, or once without a node (default: "each")
 ---@field timeout? Duration  seconds (default: 30)

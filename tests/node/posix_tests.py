@@ -241,6 +241,26 @@ def test_addresses(shell):
     assert answer.code == 3 and b'missing0' in answer.err, answer
 
 
+def test_an_address_without_an_interface_goes_to_its_narrowest_subnet(shell):
+    session, name = connect(shell), f'baton-{shell}'
+    request = lambda operation, address: session.request(words(operation, address, ''), verb='address')
+    ip = lambda line: subprocess.run(['ip', *line.split()], check=True)
+    ip(f'link add {name}n up type veth peer name {name}w')
+    ip(f'link set {name}w up')
+    ip(f'address add 10.8.0.1/16 dev {name}w')
+    ip(f'address add 10.8.3.1/24 dev {name}n')
+    try:
+        equal(request('add', '10.8.3.100/32').code, 0)
+        equal(request('present', '10.8.3.100/32').out.strip(), f'{name}n'.encode())
+        ip(f'link set {name}w down')
+        answer = request('present', '10.8.3.100/32')
+        assert answer.code == 0 and answer.out.startswith(f'no link {name}n'.encode()), answer
+        answer = request('add', '10.7.0.100/24')
+        assert answer.code == 3 and b'no interface is in the subnet' in answer.err, answer
+    finally:
+        ip(f'link delete {name}n')
+
+
 def test_only_a_past_stamp_renews_a_lease_and_not_for_an_older_grant(shell):
     session, header, grant = connect(shell), scope(), 2 * 10 ** 16
     state = Path('/run/baton-watcher') / header['scope'].split('@')[0]

@@ -245,8 +245,7 @@ test("the licence check uses licence_until", function()
     equal({ licence(host, { licence_until = "2026-12-09" })[1], licence(host, { licence_until = "2026-12-08" })[1] },
         { true, false })
     equal(licence(host, { licence_until = "2026-12-08" })[2], "until 2026-12-08, 13 days")
-    equal(licence(host, {})[1], true)
-    contains(licence(host, {})[2], "not checked")
+    contains(licence(host, {})[2], "for a reminder")
     for _, wrong in ipairs { "next year", "2027-02-30", "2027-02-29", "2027-13-01", "2027-00-01", "2027-01-00",
         "2027-01-01T00:00" } do
         local read, why = pcall(licence, host, { licence_until = wrong })

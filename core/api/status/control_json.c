@@ -675,7 +675,7 @@ static json_t *check_to_json(
     set_node(object, "node", group, item->node);
     set_string(object, "outcome", group_outcome_name(item->outcome));
     set_string(object, "detail", item->asked ? item->detail : "not asked yet");
-    if (item->outcome == GROUP_OK && strstr(item->detail, "not checked") == item->detail) {
+    if (item->skipped) {
         set_boolean(object, "skipped", true);
     }
     set_member(object, "advice", control_json_text(item->advice));

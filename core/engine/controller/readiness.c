@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#define CHECK_SKIPPED        1 /* the value that prelude.lua returns for "skipped" */
 #define CHECK_FENCING_TOKENS INT_MAX
 #define TOKENS_TRY_MS        10000
 
@@ -104,6 +105,7 @@ static void on_task_done(void *arg, const struct policy_result *result)
         &policy_readiness_checks(entry->readiness->setup.policy, &count)[entry->check];
 
     entry->task = NULL;
+    entry->item.skipped = result->outcome == GROUP_OK && result->value == CHECK_SKIPPED;
     if (result->broken) {
         advice = "correct the check: its script has an error";
     } else if (advice == NULL) {
@@ -241,6 +243,7 @@ static void run_check(void *arg)
     }
     if (shared != NULL) {
         memcpy(entry->item.detail, shared->item.detail, sizeof entry->item.detail);
+        entry->item.skipped = shared->item.skipped;
         entry->timer = world_start(readiness->setup.world, &moment, on_shared_timer, entry);
         return;
     }

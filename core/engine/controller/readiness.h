@@ -23,6 +23,7 @@ struct readiness_item {       /* the result of a readiness check for one node or
     int node;                 /* GROUP_NOBODY: the check is for the whole group */
     bool asked;               /* the check has run; otherwise the outcome fields are unset */
     bool busy;                /* the check is running now */
+    bool skipped;             /* the check had nothing to go by; its outcome is GROUP_OK */
     enum group_outcome outcome;
     int64_t since_ms; /* when the check's outcome last changed (monotonic) */
     int64_t at_ms;    /* when the check last completed */

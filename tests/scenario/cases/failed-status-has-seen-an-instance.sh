@@ -11,16 +11,21 @@ cat >baton.xml <<END
 </group></baton>
 END
 echo 'return policy { probes = { shop = probe.http { path = "/health", on = "active" } } }' >shop.lua
-simulate <<'END'
+
+# Which packets get lost decides whether a run meets the case. Each run must be safe.
+for loss in 0.{60..79}; do
+    simulate >/dev/null <<END || fail "$(cat timeline)"
 return scenario "an instance is started by hand behind a bad link" {
     at(100, stop()),
     at(105, start()),
     at(170, stop()),
-    at(173, lossy("controller", "server01", 0.73)),
-    at(173, lossy("controller", "server02", 0.73)),
+    at(173, lossy("controller", "server01", $loss)),
+    at(173, lossy("controller", "server02", $loss)),
     at(220, start()),
-    at(470, run_outside_unit("server02", "nginx.service")),
-    expect.logged "server02 might be running the service",
-    ends(506),
+    at(260, run_outside_unit("server02", "nginx.service")),
+    ends(300),
 }
 END
+    ! grep "server02 might be running the service" timeline || exit 0
+done
+fail "no run has met the case"

@@ -64,6 +64,7 @@ static char *read_scenario_file(const char *file, size_t *len, struct baton_erro
 static enum baton_err load_scenarios(struct scenario_batch *sim, struct baton_error *error)
 {
     int count = sim->n_files, wrong = 0, i;
+    int width = (int)sizeof error->text / (count > 1 ? 2 : 1); /* leaves room for a second error */
     struct text_buffer lines = {error->text, sizeof error->text, 0};
 
     sim->text = calloc((size_t)count, sizeof *sim->text);
@@ -78,7 +79,7 @@ static enum baton_err load_scenarios(struct scenario_batch *sim, struct baton_er
             scenario_read(file, sim->text[i], sim->len[i], &sim->stage->site, &scenario, &own) !=
                 BATON_OK) {
             wrong++;
-            text_append(&lines, "%s%s", wrong > 1 ? "\n" : "", own.text);
+            text_append(&lines, "%s%.*s", wrong > 1 ? "\n" : "", width, own.text);
             error->code = wrong > 1 ? error->code : own.code;
         }
         scenario_free(scenario);

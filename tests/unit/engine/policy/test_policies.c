@@ -226,8 +226,8 @@ TEST(postfix_moves_when_the_restart_does_not_help_and_moves_back)
     tear_down();
 }
 
-/* The status checks enter Lua 120 times, and scripted probes run; that of the master process
- * twice each time, since it sends a command. Housekeeping,
+/* The status checks enter Lua 120 times, and the probe of the carrier 60. Other scripted probes
+ * run too; that of the master process twice each time, since it sends a command. Housekeeping,
  * health, guards and remediation stay cached. A guard that needlessly reads an age would run on
  * each observation. */
 TEST(postfix_reevaluates_nothing_in_a_quiet_minute)
@@ -238,8 +238,8 @@ TEST(postfix_reevaluates_nothing_in_a_quiet_minute)
     start_postfix_hot_standby();
     before = policy_get_usage(controller_policy(controller)).entries;
     sim_run_until(sim, 120000);
-    ck_assert_int_gt(policy_get_usage(controller_policy(controller)).entries - before, 140);
-    ck_assert_int_lt(policy_get_usage(controller_policy(controller)).entries - before, 240);
+    ck_assert_int_gt(policy_get_usage(controller_policy(controller)).entries - before, 200);
+    ck_assert_int_lt(policy_get_usage(controller_policy(controller)).entries - before, 300);
     tear_down();
 }
 

@@ -168,7 +168,7 @@ TEST(error_from_ip_is_reported)
 TEST_EACH(policy_arguments_cannot_inject_commands, 4)
 {
     static const char *const hostile[] = {
-        "va; id", "va\nip link set va down", "", "a-very-long-name"};
+        "va; id", "va\nip link set va down", " ", "a-very-long-name"};
 
     if (skipped) {
         return;

@@ -1001,6 +1001,7 @@ TEST(every_fault_has_a_case)
     seen[SIM_HIDE_PORTS] = true; /* tests/scenario/generic-address/firewall-hides-the-port.lua */
     /* These are in tests/scenario/promises. */
     seen[SIM_UNPLUG] = seen[SIM_PLUG_IN] = seen[SIM_RESCUE] = true;
+    seen[SIM_LOSE_CARRIER] = seen[SIM_RESTORE_CARRIER] = true;
     seen[SIM_LOSE_BACKEND] = seen[SIM_RESTORE_BACKEND] = true;
     seen[SIM_POSTPONE] = true;     /* has its own test below */
     seen[SIM_HANG_WATCHER] = true; /* tests/scenario/self-fencing/hung-watcher.lua */
@@ -1743,6 +1744,12 @@ static const struct text_case {
     {{.kind = SIM_PLUG_IN, .place = NODE(0)},
      "plug_in \"server01\"",
      "server01 has its network again"},
+    {{.kind = SIM_LOSE_CARRIER, .place = NODE(0)},
+     "lose_carrier \"server01\"",
+     "server01 loses its link to the clients' network"},
+    {{.kind = SIM_RESTORE_CARRIER, .place = NODE(0)},
+     "restore_carrier \"server01\"",
+     "server01 has its link to the clients' network again"},
     {{.kind = SIM_RESCUE, .place = NODE(0)},
      "rescue \"server01\"",
      "server01 gets the service by baton-node rescue"},

@@ -142,6 +142,16 @@ TEST(failed_and_unknown_checks_have_advice)
                "                           do this: open your eyes\n");
 }
 
+TEST(skipped_check_has_not_passed)
+{
+    record_readiness();
+    cli_write_file("share/skip-whole", "");
+    cli_run(cli_add_config("preflight mail"));
+    cli_expect_exit(0);
+    cli_expect("mail  16 of 17 passed, 1 not checked\n");
+    cli_expect("  -                        all is well: not checked: there is nothing to go by\n");
+}
+
 TEST(identical_advice_is_printed_once)
 {
     cli_write_file("share/no-own-server01", "");
