@@ -144,7 +144,7 @@ end
 ---@field timeout number  connection timeout in seconds
 ---@field port? integer   the service's port; if nil, no connection is tried
 ---@field try_from_standby? function  witness.try_address, for when the controller gets no connection
----@field find_conflict? fun(node: Node, entry: Address): string?, boolean?  replaces the conflict check from a Linux node
+---@field find_conflict? fun(node: Node, entry: Address): string?, boolean?  in place of the check from a Linux node
 
 -- Checks that no other machine has the address, and that `spec.port`, if set, answers on the address.
 local function check_address(list, node, entry, spec)

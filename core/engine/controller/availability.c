@@ -142,6 +142,7 @@ static bool track_failure(struct controller *c, int node)
             if (!a->is_failing) {
                 a->served_ms = sent_ms < a->served_ms ? sent_ms : a->served_ms;
                 a->is_measured = a->is_measured && probe->confirmable;
+                a->failing_ms = sent_ms;
             }
             a->is_failing = true;
             return true;
@@ -164,6 +165,23 @@ static void track_beginning(struct controller *c, const struct controller_servic
     }
     if (!a->is_failing) {
         track_answer(c, a->server);
+    }
+}
+
+/* A server that dies has served until its last answer to anything. With probes that run seldom,
+ * that is much later than their last pass. */
+static void track_death(struct controller *c)
+{
+    struct availability *a = &c->availability;
+
+    if (a->server == GROUP_NOBODY || !a->is_failing || !group_is_silent(c->group, a->server)) {
+        return;
+    }
+
+    int64_t answered_ms = c->group->node[a->server].contact.answered_ms;
+
+    if (answered_ms > a->served_ms && answered_ms <= a->failing_ms) {
+        a->served_ms = answered_ms;
     }
 }
 
@@ -213,6 +231,7 @@ static void track_outage(struct controller *c, const struct controller_service *
     } else if (answers_in_doubt && !a->down && !a->is_failing && !track_failure(c, service->node)) {
         track_answer(c, service->node);
     }
+    track_death(c);
     a->is_proven = a->is_proven || service->level == SERVICE_DOWN;
     if (!is_up && !answers_in_doubt) {
         a->answered_ms = 0;

@@ -125,6 +125,7 @@ struct availability {
     int64_t served_ms;   /* when clients were last served, or else the controller's start */
     int64_t answered_ms; /* when the service answered again in this outage; 0: it does not */
     bool is_failing;     /* a probe of the service has failed since `served_ms` */
+    int64_t failing_ms;  /* when that probe was sent */
     bool is_measured;    /* a port's probe has seen this outage begin */
     bool is_proven;      /* the service was down, and not only unreachable */
     int64_t failed_ms;   /* since when the service has been unreachable or down */

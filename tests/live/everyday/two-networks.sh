@@ -39,12 +39,14 @@ check "so is what Baton can't see now" wait_for 20 probe_says clients 'no standb
 lab_plug_cable server02 clients
 require "all is well again" wait_for 60 has_no_problem
 
+lab_event hang # The floating address is probed less often than the port.
 drop_address server01
 check "an address that does not answer is a problem within a minute" wait_for 60 lab_headline_has 'DOWN.*does not answer server02'
 on server01 'nft flush ruleset'
 require "the address answers again" wait_for 60 has_no_problem
 check "Baton has not guessed which server is cut off" has_not_intervened
 
+lab_event asked # From here on, the service has to leave its server.
 lab_pull_cable server01 clients
 check "the service leaves the server with the pulled cable" wait_for 20 lab_is_active server02
 check "clients are served" lab_await_write 10

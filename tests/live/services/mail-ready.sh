@@ -56,9 +56,7 @@ for server in server01 server02; do
 done
 preflight
 check "a deferred probe is no fault" not names '^(recipient|probes)'
-for server in server01 server02; do
-    set_postfix $server smtpd_recipient_restrictions= virtual_alias_maps=hash:/etc/postfix/missing
-done
+lab_each set_postfix smtpd_recipient_restrictions= virtual_alias_maps=hash:/etc/postfix/missing
 check "a missing table is noticed on both servers" wait_for 20 lab_status 'all(.nodes[]; .healthy == "no")'
 check "nothing was restarted" not lab_log_has event=remediation
 check "nothing was moved" not lab_log_has 'failover begins'

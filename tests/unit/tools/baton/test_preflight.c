@@ -148,8 +148,9 @@ TEST(skipped_check_has_not_passed)
     cli_write_file("share/skip-whole", "");
     cli_run(cli_add_config("preflight mail"));
     cli_expect_exit(0);
-    cli_expect("mail  16 of 17 passed, 1 not checked\n");
-    cli_expect("  -                        all is well: not checked: there is nothing to go by\n");
+    cli_expect("mail  16 of 16 passed, 1 not checked\n");
+    cli_expect("  -                        all is well\n"
+               "                           not checked: there is nothing to go by\n");
 }
 
 TEST(identical_advice_is_printed_once)
