@@ -33,6 +33,13 @@ lab_plug_cable server01 clients
 check "the service is back" wait_for 30 eval 'has_link server01 ok && has_link server02 ok'
 check "none of that has restarted or moved anything" has_not_intervened
 
+lab_pull_cable server01 management
+check "the controller loses a server that still serves" \
+    wait_for 30 lab_status 'any(.nodes[].probes[]; .name == "ssh" and .status == "fail" and .for_ms > 8000)'
+lab_plug_cable server01 management
+check "... so that server is not fenced" has_not_intervened
+require "it is back" wait_for 60 has_no_problem
+
 lab_pull_cable server02 clients
 check "a standby without its link is reported" wait_for 20 lab_headline_has 'runs on server01.*the link of enp3s0 is down'
 check "so is what Baton can't see now" wait_for 20 probe_says clients 'no standby can try'

@@ -67,8 +67,8 @@ check "a second --unit adds a unit" plans '<unit name="greeter.service" port="21
     --unit greeter --unit backend
 check "... the limits name UDP" has_said 'greeter.service fails on UDP port 2121'
 check "... and a unit without a probe" has_said 'backend.service hangs'
-check "a companion can be declined" plans '"bt0"/> <unit name="postfix@-.service"' --unit postfix --with none
-check "a unit on a configured TCP port is not preselected" plans '"bt0"/> <unit name="nginx.service" port="8123"/>' --unit nginx
+check "a companion can be declined" plans '/24"/> <unit name="postfix@-.service"' --unit postfix --with none
+check "a unit on a configured TCP port is not preselected" plans '/24"/> <unit name="nginx.service" port="8123"/>' --unit nginx
 check "... but named" has_said 'backend.service listens on 9000'
 check "a job is suggested by its timer" plans 'monthly.timer'
 check "... and only so" not has_said 'invoices.service'
@@ -109,7 +109,7 @@ ExecStart=python3 -c "import os, signal, socket as s; u = s.create_server('/run/
 END
 done
 lab_on server02 systemctl start end
-check "a backend on a Unix socket is proposed" plans '"bt0"/> <unit name="end.service"/>' --unit nginx
+check "a backend on a Unix socket is proposed" plans '/24"/> <unit name="end.service"/>' --unit nginx
 lab_on server02 systemctl stop end
 
 lab_on server01 sh -c 'systemctl start nginx; touch /run/backend/broken'
