@@ -1,5 +1,6 @@
 --- The readiness checks that look at the running service: its open files, its listeners and its certificates.
 
+local assembled    = require "assembled"
 local findings     = require "findings"
 local remote       = require "remote"
 local tables       = require "tables"
@@ -253,6 +254,20 @@ local function read_certificate(host, port, options)
     return nil
 end
 
+-- A cold standby has no listeners, so those of the active node tell whether it needs a certificate. Waits.
+local function uses_tls_elsewhere(list, services, node)
+    local active = assembled.find_active_node()
+    if active == node then
+        return false
+    end
+    for port in pairs(list_tls_ports(list, services, active)) do
+        if IMPLICIT_TLS[port] then
+            return true
+        end
+    end
+    return false
+end
+
 local function check_certificates(list, services, node, has_address)
     local valid, invalid, found = {}, {}, {}
     local expects_certificate = has_seen_certificate
@@ -284,7 +299,7 @@ local function check_certificates(list, services, node, has_address)
     if #found > 0 then
         local advice = ("install the renewed certificate on %s, and reload the service there"):format(node.name)
         return false, table.concat(texts, "; "), findings.format_advice(advice, found)
-    elseif #valid == 0 and expects_certificate then
+    elseif #valid == 0 and (expects_certificate or uses_tls_elsewhere(list, services, node)) then
         return "skipped", "no port shows the controller a certificate here"
     elseif #valid == 0 then
         return true, "no port of the service shows a certificate"

@@ -242,7 +242,7 @@ local function replace_controller(list, p, request, node)
         local result = probe_in_full(node, host, port, p, request)
         if result.ok then
             return true, (unanswered or "no standby can try " .. host)
-                .. ", so Baton can't see whether clients reach the service; it answers on its own node"
+                .. ", so Baton can't see whether clients reach the service"
         elseif result.failed then
             return false, remote.format_error(result)
         end

@@ -261,6 +261,24 @@ def test_an_address_without_an_interface_goes_to_its_narrowest_subnet(shell):
         ip(f'link delete {name}n')
 
 
+def test_a_carrier_needs_a_card_below_it(shell):
+    def has_carrier(*interfaces):  # each is "PATH CARRIER [device]"
+        shutil.rmtree('top', ignore_errors=True)
+        for path, carrier, *files in map(str.split, interfaces):
+            Path(path).mkdir(parents=True)
+            for name in 'carrier', *files:
+                Path(path, name).write_text(carrier + '\n')
+        script = (ROOT / 'core/live/node/node.sh').read_text()
+        functions = script[script.index('leads_to_card() {'):script.index('# Sets $output to the MAC')]
+        return subprocess.run([f'/run/{shell}/sh', '-c', functions + 'has_carrier top']).returncode == 0
+
+    assert has_carrier('top 1', 'top/lower_a 0 device', 'top/lower_b 1 device')
+    assert not has_carrier('top 1', 'top/lower_a 0 device', 'top/lower_b 0 device')
+    assert not has_carrier('top 1', 'top/lower_bond 1', 'top/lower_bond/lower_a 0 device')
+    assert not has_carrier('top 1', 'top/lower_a 0 device', 'top/lower_guest 1')
+    assert has_carrier('top 1', 'top/lower_veth 1')
+
+
 def test_only_a_past_stamp_renews_a_lease_and_not_for_an_older_grant(shell):
     session, header, grant = connect(shell), scope(), 2 * 10 ** 16
     state = Path('/run/baton-watcher') / header['scope'].split('@')[0]

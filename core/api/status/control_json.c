@@ -90,6 +90,20 @@ static bool needs_result(const struct group_probe_rules *rules)
            rules->role != GROUP_ROLE_LEASE && rules->role != GROUP_ROLE_POWER;
 }
 
+/* Returns true if an HTTP probe passes only by a redirect, which it neither follows nor expects. */
+static bool gets_redirect(
+    const struct controller *controller, const struct group_health *health, int index)
+{
+    const struct policy_table *table = policy_definition(controller_policy(controller));
+    const struct world_request *request = &table->probe[index].request;
+
+    if (request->kind != WORLD_HTTP || table->rules.probe[index].role != GROUP_ROLE_NONE) {
+        return false;
+    }
+    return !request->u.http.is_site && request->u.http.expect == 0 && health->last == GROUP_OK &&
+           health->value >= 300 && health->value < 400;
+}
+
 static json_t *probe_to_json(
     const struct moment *moment, const struct group_probe_rules *rules,
     const struct group_health *health)
@@ -270,11 +284,13 @@ static json_t *node_to_json(
     set_member(object, "boot_id", control_json_text(node->status.boot_id));
     set_boolean(object, "replaced", node->identity.stranger);
     for (i = 0; i < group->rules.n_probes; i++) {
-        json_array_append_new(
-            probes, probe_to_json(moment, &group->rules.probe[i], &node->health.probe[i]));
-        set_member(
-            json_array_get(probes, (size_t)i), "tests",
-            probe_text_to_json(controller_policy(controller), i));
+        json_t *probe = probe_to_json(moment, &group->rules.probe[i], &node->health.probe[i]);
+
+        set_member(probe, "tests", probe_text_to_json(controller_policy(controller), i));
+        if (index == group->owner && gets_redirect(controller, &node->health.probe[i], i)) {
+            set_boolean(probe, "redirected", true);
+        }
+        json_array_append_new(probes, probe);
     }
     set_member(object, "probes", probes);
     return object;

@@ -199,12 +199,21 @@ static void find_probe_problems(const json_t *node, json_t *problems)
                 problem.advice, "Set page= in the configuration to the URL that clients use, such "
                                 "as page=\"https://NAME/\", and run: baton reload");
             problem_add(problems, &problem);
+        } else if (member_is_true(probe, "redirected")) {
+            problem.code = "probe-warning";
+            problem.severity = PROBLEM_ADVICE;
+            APPEND(
+                problem.cause,
+                "The probe %s gets only a redirect, and can't see what is behind it.",
+                problem.item);
+            APPEND(problem.advice, "Name the redirect's target as its page, and run: baton reload");
+            problem_add(problems, &problem);
         } else if (member_is_true(probe, "warning")) {
             problem.code = "probe-warning";
             APPEND(
                 problem.cause, "On %s, the probe %s warns: %s.", problem.subject, problem.item,
                 detail);
-            APPEND(problem.advice, "Remove the cause: a move would not help.");
+            APPEND(problem.advice, "Remove the cause: Baton restarts and moves nothing for it.");
             problem_add(problems, &problem);
         }
     }

@@ -168,6 +168,15 @@ static void compare_failure(struct edit *edit, json_t *name, json_t *before, jso
     json_decref(name);
 }
 
+static void compare_service(
+    struct edit *edit, const char *name, const char *fault, const char *verb)
+{
+    compare_failure(
+        edit, json_sprintf("service %s (%s)", verb, name),
+        json_pack("[s,s,s]", fault, edit->before.simulation->site.node[0].name, name),
+        json_pack("[s,s,s]", fault, edit->after.simulation->site.node[0].name, name));
+}
+
 /* Returns an object with the group's services, by their names in the simulator. The value is true
  * for a required service, which Baton does not stop when it is removed. */
 static json_t *list_services(struct simulation *simulation, struct baton_error *error)
@@ -211,12 +220,8 @@ static bool compare_services(struct edit *edit)
     json_object_foreach(before, name, is_required)
     {
         if (json_object_get(after, name) != NULL) {
-            json_t *old = hang_service(&edit->before.simulation->site);
-            json_t *new = hang_service(&edit->after.simulation->site);
-
-            json_array_append_new(old, json_string(name));
-            json_array_append_new(new, json_string(name));
-            compare_failure(edit, json_sprintf("service hangs (%s)", name), old, new);
+            compare_service(edit, name, "hang_service", "hangs");
+            compare_service(edit, name, "break_service", "answers with errors");
         } else if (is_enough && json_is_true(is_required)) {
             json_array_append_new(edit->unnoticed, json_sprintf("service dies (%s)", name));
         }

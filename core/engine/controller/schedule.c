@@ -250,7 +250,8 @@ static void on_request_done(void *arg, uint64_t request, const struct world_resu
     const struct world_request *sent =
         &policy_definition(slot->controller->policy)->probe[slot->probe].request;
     /* A probe's result code becomes its value only above 1, since 1 is a generic failure. */
-    bool has_code = result->outcome == WORLD_FAIL && result->code > 1;
+    bool is_redirect = sent->kind == WORLD_HTTP && result->code / 100 == 3;
+    bool has_code = (result->outcome == WORLD_FAIL && result->code > 1) || is_redirect;
     struct policy_result seen = {
         .outcome = (enum group_outcome)result->outcome,
         .latency_us = result->latency_us,

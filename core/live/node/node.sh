@@ -532,6 +532,24 @@ delete_address() {
     return 3
 }
 
+# True for a card, and for a bond or VLAN, but not for a tap or veth. $1 is an interface in /sys/class/net.
+leads_to_card() {
+    set -- "$1/device" "$1"/lower_*
+    [ -e "$1" ] || [ -e "$2" ]
+}
+
+# is_uplink PORT ALL_PORTS…: beside a real card, a guest's port on a bridge does not count.
+is_uplink() {
+    if leads_to_card "$1"; then
+        return 0
+    fi
+    for sibling; do
+        if leads_to_card "$sibling"; then
+            return 1
+        fi
+    done
+}
+
 # has_carrier DIRECTORY: takes an interface in /sys/class/net. One of the interfaces below it must have a carrier too,
 # because a bond without link monitoring keeps its own.
 has_carrier() {
@@ -540,7 +558,7 @@ has_carrier() {
     set -- "$1"/lower_*
     [ -e "$1" ] || return 0
     for lower; do
-        if has_carrier "$lower"; then
+        if is_uplink "$lower" "$@" && has_carrier "$lower"; then
             return 0
         fi
     done

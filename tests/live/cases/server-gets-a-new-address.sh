@@ -62,6 +62,11 @@ add_address server02 72 && drop_address server02 71 && edit server02 72
 check "a reload accepts a standby's new address" lab_baton reload
 check "server02 is well there" wait_for 60 is_at server02 72
 
+on server03 "ip address add 10.79.0.13/24 dev $LAB_INTERFACE" && on server02 "ip address add 10.79.0.12/24 dev $LAB_INTERFACE"
+check "in another network, Baton's key is admitted from the controller's address there" \
+    lab_baton replace server02 10.79.0.12 --yes
+check "the server can return" lab_baton replace server02 "$LAB_NET.72" --yes
+
 on server03 'systemctl restart batond'
 check "the servers are known after a restart" wait_for 60 is_at server01 63
 check "none was taken for another machine" not lab_log_has "fencing token is not found\|the original machine"

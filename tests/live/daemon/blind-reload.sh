@@ -77,3 +77,6 @@ configure '<unit name="www.service"/>'
 is_refused "a renamed unit without its port" "service hangs"
 configure '<unit name="www.service" port="8080" expect="220"/>'
 is_accepted "a renamed unit"
+configure '<unit name="www.service" port="80" page="/health"/>' && begin
+configure '<unit name="www.service" port="80"/>'
+is_refused "a unit without its page" "service answers with errors (www.service)"

@@ -75,6 +75,12 @@ check "so does one to a port that is served elsewhere" wait_for 20 has_problem '
 serve "server { $TLS location = / { return 302 /login/; } $APP } server { $TO_HTTPS }"
 check "a redirect within the site fits" wait_for 60 is_ok
 
+set_page() { on server03 "sed -i 's,page=\"[^\"]*\",page=\"$1\",' /etc/baton/baton.xml" && lab_baton reload; }
+require "the user names a page" set_page /health
+check "the status says that it gets only a redirect" wait_for 20 lab_headline_has 'runs on.*gets only a redirect'
+require "the page / is back" set_page /
+check "... and fits" wait_for 30 lab_status '.nodes[0].probes[] | select(.name == "web_page") | .detail | test("200 from https")'
+
 on server01 'systemctl kill -s STOP app'
 check "a hang behind the redirects is noticed" wait_for 45 has_problem 'connected, but no complete answer'
 on server01 'systemctl kill -s CONT app'

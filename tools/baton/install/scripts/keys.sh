@@ -48,13 +48,14 @@ prepare_key_file() {
     edit_keys '[ -e $keys ]' "$@" || print_undo remove_empty_key_file "$@"
 }
 
-# Needs undo.sh. If the file lacks a final newline, the key comes first, so that its removal restores the file.
+# Needs undo.sh. If the file lacks a final newline, the key comes first, so that its removal restores the file. A key
+# that is restricted to other addresses gets a second line, as for a server that has moved to another network.
 add_authorized_key() {
     prepare_key_file "$@" || return
-    if edit_keys 'grep -sv "^#" $keys | grep -qF "${key:?}"' "$@"; then
+    if edit_keys 'grep -sqxF "$line" $keys || grep -sv -e "^#" -e "^restrict,from=" $keys | grep -qF "${key:?}"' "$@"; then
         return 0
     fi
-    print_undo remove_authorized_key "$@"
+    print_undo remove_key_line "$@"
     edit_keys 'mkdir -p .ssh
         if [ -s $keys ] && [ -n "$(tail -c 1 $keys)" ]; then
             sed -i "1i $line" "$(readlink -f $keys)"
@@ -64,13 +65,20 @@ add_authorized_key() {
         restorecon -F .ssh $keys 2>/dev/null || true' "$@"
 }
 
-# Works on a copy, so that a full disk can't destroy other keys.
-remove_authorized_key() {
-    edit_keys 'grep -sqF "${key:?}" $keys || exit 0
+remove_key_line() { remove_lines '"$line"' "$@"; }
+remove_authorized_key() { remove_lines '"${key:?}"' "$@"; }
+
+# remove_lines TEXT LINE USER: TEXT is for the other shell. Works on a copy, so that a full disk can't destroy other keys.
+remove_lines() {
+    removed_text=$1
+    shift
+    edit_keys "text=$removed_text"'
+        numbers=$(grep -snF -- "$text" $keys | sed "s/:.*/d/")
+        [ -n "$numbers" ] || exit 0
         keys=$(readlink -f $keys)
         trap "rm -f \"\$keys.baton\"" EXIT
         cp -a "$keys" "$keys.baton"
-        sed "\\,$key,d" "$keys" >"$keys.baton"
+        sed "$numbers" "$keys" >"$keys.baton"
         mv "$keys.baton" "$keys"' "$@" || return
     if [ "$2" = $own_account ] && [ ! -s $own_home/.ssh/authorized_keys ]; then
         remove_own_account
