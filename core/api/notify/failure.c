@@ -289,6 +289,14 @@ static bool is_long_outage(const json_t *status)
     return json_int_at(status, "down_for_ms") >= EXCUSED_MS;
 }
 
+/* An operator's start or restart has used up the excuse before it counts as trouble. */
+static bool is_long_start(const struct group *g)
+{
+    bool starts = g->move.kind == GROUP_MOVE_START || g->move.kind == GROUP_MOVE_RESTORE;
+
+    return starts && g->now_ms - g->move.began_ms >= EXCUSED_MS;
+}
+
 /* Returns the worst problem of the service, or NULL. */
 static const json_t *find_trouble(const json_t *status)
 {
@@ -331,7 +339,7 @@ static json_t *confirm_failure(
     if (is_deliberate(g) || !has_text(trouble, "severity", "critical")) {
         set_number(entry, "excused_ms", wall_ms);
     }
-    if (needs_person || is_long_outage(status) ||
+    if (needs_person || is_long_outage(status) || is_long_start(g) ||
         get_age_ms(entry, "began_ms", wall_ms) >= EXCUSED_MS ||
         get_age_ms(entry, "excused_ms", wall_ms) >= SUSPECT_MS) {
         return open_failure(incidents, g->name, server, cause, wall_ms);

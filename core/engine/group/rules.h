@@ -79,6 +79,13 @@ struct group_probe_rules {
     enum group_probe_on on;
 };
 
+/* Returns true if the probe tests what any service needs of its server. */
+static inline bool group_probe_is_vital(const struct group_probe_rules *rules)
+{
+    return rules->role == GROUP_ROLE_DISK || rules->role == GROUP_ROLE_GATEWAY ||
+           rules->role == GROUP_ROLE_CARRIER;
+}
+
 /* Returns true if the probe keeps its last value while it can measure none. */
 static inline bool group_probe_measures(const struct group_probe_rules *rules)
 {
@@ -158,6 +165,17 @@ struct group_rules {
 static inline int group_count_judged(const struct group_rules *rules)
 {
     return rules->n_resources + rules->n_required;
+}
+
+/* Returns true if the service runs on all nodes, and only addresses move. */
+static inline bool group_has_hot_standby(const struct group_rules *rules)
+{
+    for (int i = 0; i < rules->n_resources; i++) {
+        if (!rules->resource[i].address) {
+            return false;
+        }
+    }
+    return rules->n_required > 0;
 }
 
 /* Journalled phases of a drill, which is a test move to a standby and back (controller/drill.c). */

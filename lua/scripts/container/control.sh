@@ -13,6 +13,7 @@ fi
 find_containers() {
     case $target in
     /*) ids=$(list_project "$target") ;;
+    *.*) ids=$(list_containers '{{.ID}}' --filter "name=^/?$(echo "$target" | sed 's/[.]/[.]/g')\$") ;;
     *) ids=$(list_containers '{{.ID}}' --filter "name=^/?$target\$") ;;
     esac || exit
 }

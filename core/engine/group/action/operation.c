@@ -26,6 +26,7 @@ void operation_begin(
     struct group_operation *op = &g->operation;
     int node = facts->server[row->server];
     bool ends_service = row->operation == DECISION_STOP || row->operation == DECISION_FENCE;
+    bool has_fault = g->node[node].health.ok != GROUP_YES; /* Otherwise a repair cures nothing. */
 
     assert(op->row == NULL);
     assert(decision_begins_operation(row));
@@ -44,7 +45,7 @@ void operation_begin(
                                    .began_ms = g->now_ms,
                                    .was_whole = g->node[node].status.whole,
                                    .failed_probes = group_failed_probes(g, node)};
-    if (row->operation == DECISION_START || row->operation == DECISION_REPAIR) {
+    if (row->operation == DECISION_START || (row->operation == DECISION_REPAIR && has_fault)) {
         standing_begin_attempt(g, node);
     }
     plan_build(g, facts);

@@ -146,17 +146,41 @@ static bool is_crash_loop(struct review *r)
            belief_is_crash_loop(r->g, r->op->node, step->action);
 }
 
-/* A start that lacks the share would wait for its timeout, although another node could serve. */
-static bool has_lost_requirement(struct review *r)
+static bool restarts_requirement(const struct review *r)
 {
-    int probe = r->starts ? serving_find_lost_requirement(r->g, r->op->node) : -1;
+    if (r->op->step.kind != GROUP_STEP_REMEDIATION) {
+        return false;
+    }
 
+    const struct group_remediation_rules *rules = &r->g->rules.remediation[r->op->step.action];
+
+    return rules->requirement && !rules->on_any;
+}
+
+/* A start without the share or the disk would wait for its timeout, although another node could
+ * serve. */
+static bool has_start_obstacle(struct review *r)
+{
+    int probe = -1;
+
+    if (r->starts) {
+        probe = serving_find_start_obstacle(r->g, r->op->node);
+    } else if (restarts_requirement(r) && standing_has_untried_target(r->g, r->op->node)) {
+        probe = serving_find_server_fault(r->g, r->op->node);
+    }
     if (probe >= 0) {
         FORMAT_TEXT(
-            r->why, "the requirement %s has failed on %s: %s", r->g->rules.probe[probe].name,
-            r->n->name, r->n->health.probe[probe].detail);
+            r->why, "the %s %s has failed on %s: %s",
+            r->g->rules.probe[probe].needed ? "requirement" : "probe",
+            r->g->rules.probe[probe].name, r->n->name, r->n->health.probe[probe].detail);
     }
     return probe >= 0 && admission_find_target(r->g, r->op->node) != GROUP_NOBODY;
+}
+
+static bool outlasts_hot_wait(struct review *r)
+{
+    return restarts_requirement(r) && r->g->now_ms >= timeout_hot_wait_ms(r->g, r->op->began_ms) &&
+           standing_has_untried_target(r->g, r->op->node);
 }
 
 /* The start of an added resource may hang, and must not hold up the repair of the others. */
@@ -257,7 +281,8 @@ static const struct {
     { runs_during_sync,        operation_interrupt, "a resource has started again while the shared storage was being flushed" },
     { has_conflict,            operation_interrupt, NULL },
     { is_crash_loop,           operation_abort,     NULL },
-    { has_lost_requirement,    operation_abort,     NULL },
+    { has_start_obstacle,      operation_abort,     NULL },
+    { outlasts_hot_wait,       operation_abort,     "it takes over 30 s, and a hot standby is ready" },
     { fails_during_addition,   operation_interrupt, "another resource has failed" },
     { fails_during_hooks,      operation_abort,     NULL },
     { is_fence_due,            operation_interrupt, NULL },

@@ -86,7 +86,8 @@ static bool is_resource_awaited(const struct group *g, int node)
     bool has_failure = awaited >= 0 && condition_find(g, node, CONDITION_FAILED) >= 0;
 
     if (awaited >= g->rules.n_resources) {
-        return !has_failure && g->node[node].status.whole && g->intent.kind == GROUP_MOVE_NONE;
+        return !has_failure && g->node[node].status.whole && g->intent.kind == GROUP_MOVE_NONE &&
+               g->now_ms < timeout_owner_wait_ms(g);
     }
     if (awaited >= 0 && group_find_resource(g, node, GROUP_RESOURCE_WAITING) >= 0) {
         return true;
@@ -195,7 +196,7 @@ static bool lacks_prerequisite(const struct group *g, const struct group_intent 
     if (g->node[node].status.shutting_down) {
         return true;
     }
-    if (node == g->owner && serving_find_lost_requirement(g, node) >= 0) {
+    if (node == g->owner && serving_find_start_obstacle(g, node) >= 0) {
         return true;
     }
     if (is_commanded(intent, node)) {
@@ -417,6 +418,7 @@ int64_t facts_next_wakeup_ms(const struct group *g)
 
     at = earliest_future_ms(g, at, g->recovery_ms);
     at = earliest_future_ms(g, at, g->pause_at_ms);
+    at = earliest_future_ms(g, at, timeout_owner_wait_ms(g));
     at = earliest_future_ms(
         g, at, silence_awaits_return(g) ? g->all_silent_ms + GROUP_RETURN_MS : 0);
     for (int i = 0; i < g->n_nodes; i++) {

@@ -93,6 +93,15 @@ void wanted_release_stopped(struct group *g, struct group_effects *fx)
     }
 }
 
+void wanted_yield_to_rescue(struct group *g, struct group_effects *fx)
+{
+    if (g->wanted == GROUP_WANT_STOPPED && serving_is_rescued(g)) {
+        set_wanted(
+            g, fx, GROUP_WANT_RUNNING,
+            "the stopped service was rescued while Baton was away, so Baton guards it again");
+    }
+}
+
 /* Starts a stopped group where it ran last. If that node can't serve, the decision table chooses.
  */
 static void start_at_home(struct group *g, struct group_effects *fx, const char *why)

@@ -128,6 +128,18 @@ static void report_readiness(
         "%s", ev->u.readiness.why);
 }
 
+static void handle_status(struct group *g, struct group_effects *fx, const struct group_event *ev)
+{
+    int node = ev->u.status.node;
+    bool was_clear = group_node_is_clear(&g->node[node]);
+
+    belief_apply_status(
+        g, fx, node, ev->u.status.status, ev->u.status.began_ms, ev->u.status.detail);
+    if (was_clear && g->node[node].status.running == GROUP_YES) {
+        wanted_yield_to_rescue(g, fx);
+    }
+}
+
 static enum baton_err dispatch_event(
     struct group *g, const struct group_event *ev, struct group_effects *fx,
     struct baton_error *error)
@@ -142,9 +154,7 @@ static enum baton_err dispatch_event(
         node_apply_probe(g, fx, ev);
         break;
     case GROUP_EV_STATUS:
-        belief_apply_status(
-            g, fx, ev->u.status.node, ev->u.status.status, ev->u.status.began_ms,
-            ev->u.status.detail);
+        handle_status(g, fx, ev);
         break;
     case GROUP_EV_VERDICT:
         node_set_verdict(g, ev->u.verdict.node, ev->u.verdict.healthy, ev->u.verdict.why);

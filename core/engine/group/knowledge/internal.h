@@ -106,6 +106,9 @@ uint32_t node_remap_probe_set(
 bool serving_lacks_requirement(const struct group *g, int node);
 /* Returns a failed requirement that no operator has accepted by a forced move, or -1. */
 int serving_find_lost_requirement(const struct group *g, int node);
+int serving_compare_servers(const struct group *g, int node, int other);
+int serving_find_server_fault(const struct group *g, int node);
+int serving_find_start_obstacle(const struct group *g, int node);
 enum group_answer serving_judge_health(const struct group *g, int node);
 /* Returns true if the last status shows all resources of the node as running. */
 bool serving_runs_all(const struct group *g, int node);
@@ -145,6 +148,8 @@ int64_t timeout_start_ms(const struct group *g, int node, int resource);
 int64_t timeout_stop_ms(const struct group *g, int node, int resource);
 /* Returns the time that somebody else's stop of the resource may take. */
 int64_t timeout_job_ms(const struct group *g, int node, int resource);
+int64_t timeout_hot_wait_ms(const struct group *g, int64_t began_ms);
+int64_t timeout_owner_wait_ms(const struct group *g);
 bool timeout_in_start_backoff(const struct group *g, int node);
 /* Returns when a failed stop may be repeated; 0 if none has failed. */
 int64_t timeout_next_stop_ms(const struct group *g, int node);

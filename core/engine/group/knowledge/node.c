@@ -418,7 +418,7 @@ static int find_failed_resource(const struct group *g, int node)
 }
 
 /* Returns the policy's verdict, corrected by the conditions of the resources, and updates `why`.
- * While one is awaited or suspect, no failure begins or ends. */
+ * While one is awaited or suspect, no failure begins or ends, unless the wait is needless. */
 static enum group_answer apply_conditions(struct group *g, int node, char why[GROUP_TEXT_MAX])
 {
     struct group_node_health *health = &g->node[node].health;
@@ -441,7 +441,8 @@ static enum group_answer apply_conditions(struct group *g, int node, char why[GR
         }
         return GROUP_NO;
     }
-    if (undecided < 0 || serving_find_lost_requirement(g, node) >= 0) {
+    if (undecided < 0 || serving_find_lost_requirement(g, node) >= 0 ||
+        serving_find_server_fault(g, node) >= 0) {
         return health->verdict;
     }
     if (health->ok != GROUP_NO || health->verdict != GROUP_NO) {
@@ -450,7 +451,10 @@ static enum group_answer apply_conditions(struct group *g, int node, char why[GR
     if (health->ok != GROUP_NO && health->excused_ms == 0) {
         health->excused_ms = g->now_ms;
     }
-    return health->ok == GROUP_NO ? GROUP_NO : GROUP_UNSURE;
+
+    bool is_overdue = node == g->owner && g->now_ms >= timeout_owner_wait_ms(g);
+
+    return health->ok == GROUP_NO || is_overdue ? GROUP_NO : GROUP_UNSURE;
 }
 
 bool node_is_silent_owner(const struct group *g, int node)

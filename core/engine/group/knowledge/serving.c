@@ -13,10 +13,16 @@ bool serving_lacks_requirement(const struct group *g, int node)
     return false;
 }
 
+/* Returns the failed probes without those that an operator has accepted by a forced move. */
+static uint32_t list_failed_probes(const struct group *g, int node)
+{
+    return group_failed_probes(g, node) &
+           ~(g->forced == node ? g->forced_failed | g->forced_unprobed : 0);
+}
+
 int serving_find_lost_requirement(const struct group *g, int node)
 {
-    uint32_t failed = group_failed_probes(g, node) &
-                      ~(g->forced == node ? g->forced_failed | g->forced_unprobed : 0);
+    uint32_t failed = list_failed_probes(g, node);
 
     for (int i = 0; i < g->rules.n_probes; i++) {
         if (g->rules.probe[i].needed && (failed >> i & 1) != 0) {
@@ -24,6 +30,47 @@ int serving_find_lost_requirement(const struct group *g, int node)
         }
     }
     return -1;
+}
+
+/* Returns a probe of the disk, gateway or link that fails on the node and passes on `other`, or -1.
+ */
+int serving_compare_servers(const struct group *g, int node, int other)
+{
+    for (uint32_t left = list_failed_probes(g, node); left != 0; left &= left - 1) {
+        int i = __builtin_ctz(left);
+
+        if (group_probe_is_vital(&g->rules.probe[i]) &&
+            g->node[node].health.probe[i].last != GROUP_OK &&
+            g->node[other].health.probe[i].last == GROUP_OK) {
+            return i;
+        }
+    }
+    return -1;
+}
+
+/* The same beside any healthy node. */
+int serving_find_server_fault(const struct group *g, int node)
+{
+    int probe = -1;
+
+    for (int i = 0; i < g->n_nodes && probe < 0; i++) {
+        if (i != node && g->node[i].health.ok == GROUP_YES) {
+            probe = serving_compare_servers(g, node, i);
+        }
+    }
+    return probe;
+}
+
+/* Returns a failed probe because of which no start on the node is worth waiting for, or -1. A fault
+ * of its server counts only while a healthy node is untried, because the start might still work. */
+int serving_find_start_obstacle(const struct group *g, int node)
+{
+    int probe = serving_find_lost_requirement(g, node);
+
+    if (probe >= 0 || !standing_has_untried_target(g, node)) {
+        return probe;
+    }
+    return serving_find_server_fault(g, node);
 }
 
 /* Returns whether the service works on the node; GROUP_UNSURE if no probe of it has a result.

@@ -3,6 +3,7 @@
 
 #define OWN_TIMEOUT_MARGIN_MS 2000 /* lets systemd or Windows report their timeout first */
 #define FAILOVER_STOP_MS      60000
+#define HOT_WAIT_MS           30000
 
 /* Computes an exponential back-off: `first_ms` after the first attempt, multiplied by `factor` for
  * each further attempt, and capped at `most_ms`. */
@@ -50,6 +51,32 @@ int64_t timeout_job_ms(const struct group *g, int node, int resource)
         return g->rules.resource[resource].stop_timeout_ms;
     }
     return reported_ms > 0 ? add_margin(reported_ms) : FAILOVER_STOP_MS;
+}
+
+/* Returns when a wait for the owner's service ends that began at `began_ms`. Without a healthy hot
+ * standby, only the resource's own timeouts end it. */
+int64_t timeout_hot_wait_ms(const struct group *g, int64_t began_ms)
+{
+    for (int i = 0; began_ms != 0 && i < g->n_nodes; i++) {
+        if (i != g->owner && g->node[i].health.ok == GROUP_YES &&
+            group_has_hot_standby(&g->rules)) {
+            return began_ms + HOT_WAIT_MS;
+        }
+    }
+    return GROUP_NEVER_MS;
+}
+
+/* The same for the condition table's wait, which began with the outage. */
+int64_t timeout_owner_wait_ms(const struct group *g)
+{
+    if (g->owner == GROUP_NOBODY) {
+        return GROUP_NEVER_MS;
+    }
+
+    const struct group_node_health *health = &g->node[g->owner].health;
+    bool has_failed_first = health->excused_ms == 0 && health->ok == GROUP_NO;
+
+    return timeout_hot_wait_ms(g, has_failed_first ? health->since_ms : health->excused_ms);
 }
 
 int64_t group_start_backoff_ms(int fails)

@@ -528,23 +528,6 @@ static bool accepts_connections(const struct group *g)
     return is_open == GROUP_YES;
 }
 
-/* Returns true if the owner has lost its network or its disk, and `node` has not. */
-static bool has_better_server(const struct group *g, int node)
-{
-    uint32_t failed = group_failed_probes(g, g->owner);
-
-    for (int i = 0; i < g->rules.n_probes; i++) {
-        enum group_probe_role role = g->rules.probe[i].role;
-        bool is_vital =
-            role == GROUP_ROLE_GATEWAY || role == GROUP_ROLE_CARRIER || role == GROUP_ROLE_DISK;
-
-        if (is_vital && (failed >> i & 1) != 0 && g->node[node].health.probe[i].last == GROUP_OK) {
-            return true;
-        }
-    }
-    return false;
-}
-
 bool standing_is_common(const struct group *g, int node)
 {
     const struct group_failure *failure = &g->node[node].standing.kept;
@@ -553,5 +536,5 @@ bool standing_is_common(const struct group *g, int node)
         return false;
     }
     return failure->passed_epoch == 0 && g->node[g->owner].health.ok != GROUP_YES &&
-           accepts_connections(g) && !has_better_server(g, node);
+           accepts_connections(g) && serving_compare_servers(g, g->owner, node) < 0;
 }
