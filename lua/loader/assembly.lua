@@ -149,6 +149,7 @@ function assembly.complete(spec, host)
     spec.own = list.own
     spec.has_own_health = list.has_own_health
     spec.has_own_restart = list.has_own_restart == true
+    spec.asks_restart = list.asks_restart
     spec.needed = list.shared_requirements
     spec.custom = probe_list.find_custom(list)
     spec.watches_service = probe_list.watches_service(list)

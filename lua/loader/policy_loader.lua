@@ -264,6 +264,7 @@ function policy_loader.load(primitives, complete)
     local shipped_name = core.site.policy_file:match "policies/([^/]*)%.lua$"
     local is_shipped = SHIPPED[shipped_name or sources[1]:match(ONLY_EXTENDS)]
     policy_merge.report_unused(core, merged, list, table.concat(sources, "\n"), is_shipped)
+    merged.spec.is_shipped = is_shipped
     running, sources, setting_values.depth = nil, nil, nil
     guard_syntax, policy_merge = nil, nil -- see BUILDERS in prelude.lua
     return merged.spec

@@ -251,6 +251,7 @@ function repairs.build(list, wanted)
         item.only_if = nil
         if item.builtin == "restart" and (next(only_if or {}) or item.spec.when) then
             list.has_own_restart = true
+            list.asks_restart = item.spec.when ~= nil
         end
         if BUILTIN[item.builtin] then
             BUILTIN[item.builtin](list, item.spec, items)

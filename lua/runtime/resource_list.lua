@@ -37,6 +37,7 @@ local SERVICE_RESTART = 30 -- seconds for the restart of a required service, wit
 ---@field other_ports table<integer, true>  the ports of requirements
 ---@field stays_off string?  why no node is to be switched on after a fence
 ---@field has_own_restart? boolean  the policy's own conditions decide on a restart
+---@field asks_restart? boolean  they are a reason for it, and don't only restrict it
 ---@field added table<Node, table<integer, true>>  the resources that were configured after the service's start
 ---@field start_expires table<Node, number>  when the last request to add an address expires
 ---@field cache table<Node, CacheTimes>

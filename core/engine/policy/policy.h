@@ -121,7 +121,9 @@ struct policy_resource {
 };
 
 struct policy_table {
-    bool has_own_health, has_own_restart;   /* the policy has its own conditions for these */
+    bool has_own_health, has_own_restart; /* the policy has its own conditions for these */
+    bool asks_restart; /* those conditions are a reason for a restart, and don't only restrict it */
+    bool is_shipped;   /* the user has changed at most its settings */
     bool watches_service;                   /* false: it sees only addresses, disks and servers */
     const char *idle_setting;               /* the name of a <set> without effect, or NULL */
     const char *health_at, *remediation_at; /* where these keys are: "default.lua:34"; or NULL */

@@ -385,6 +385,8 @@ void table_read_policy(lua_State *L)
             policy->table.probe[i].warn_only && !policy->table.has_own_health;
     }
     policy->table.has_own_restart = table_get_bool(L, index, "has_own_restart", false);
+    policy->table.asks_restart = table_get_bool(L, index, "asks_restart", false);
+    policy->table.is_shipped = table_get_bool(L, index, "is_shipped", false);
     policy->table.watches_service = table_get_bool(L, index, "watches_service", true);
     policy->table.health_at = read_place(L, index, "health_at");
     policy->table.remediation_at = read_place(L, index, "remediation_at");

@@ -136,8 +136,9 @@ static bool merge_results(
         all->waits += result->waits;
         all->stories += result->story_ms > 0;
         all->story_ms += result->story_ms;
-        for (k = 0; k < PROMISE_PRICES; k++) {
-            all->prices[k] += result->prices[k];
+        for (k = 0; k < PROMISE_CAUSES; k++) {
+            all->cost[k].count += result->cost[k].count;
+            all->cost[k].ms += result->cost[k].ms;
         }
         all->points += result->points;
         all->done.pruned += result->pruned;

@@ -106,9 +106,9 @@ struct explore_result {
     bool interrupted; /* the search was ended by `stop` */
     /* Describes the endless failovers of a simulation that the time limit aborted; else "". */
     char livelock[GROUP_TEXT_MAX];
-    int64_t waits;                  /* simulations that rightly ended waiting for an operator */
-    int64_t stories, story_ms;      /* number and total length of the stories that were played */
-    int64_t prices[PROMISE_PRICES]; /* how often each has excused Baton in a story */
+    int64_t waits;             /* simulations that rightly ended waiting for an operator */
+    int64_t stories, story_ms; /* number and total length of the stories that were played */
+    struct promise_cost cost[PROMISE_CAUSES]; /* in the stories */
     bool failed;
     struct explore_failure failure; /* the shortest failure found */
 };

@@ -665,6 +665,10 @@ void fault_list_randomise(struct scenario_action *action, double draw)
     case SIM_SLOW_START:
         action->fault.ms = 10000 + (int64_t)(draw * draw * 3600) * 1000;
         break;
+    case SIM_RESTART_SERVICE:
+    case SIM_UPGRADE_SERVICE:
+        action->fault.ms = 5000 + (int64_t)(draw * draw * 200) * 1000;
+        break;
     case SIM_JUMP_CLOCK:
         action->fault.ms = (int64_t)((draw - 0.5) * 7200000);
         break;

@@ -324,7 +324,7 @@ struct unit_result {
     struct leaf *leaf; /* tried fault sequences that the search can extend by another fault */
     struct visited_entry *key;
     int64_t pruned, points, waits, story_ms;
-    int prices[PROMISE_PRICES];
+    struct promise_cost cost[PROMISE_CAUSES];
     bool failed, stopped, broken; /* broken: a run could not be executed; see `verdict` */
     uint64_t seed;
     struct verdict verdict;   /* description of the first failure found */

@@ -22,6 +22,7 @@ static bool is_latent(const struct sim_fault *fault)
     enum sim_shape shape = sim_fault_definition(fault->kind)->shape;
 
     switch (fault->kind) {
+    case SIM_REFUSE_LOGIN:
     case SIM_REFUSE_START:
     case SIM_REFUSE_STOP:
     case SIM_SLOW_START:

@@ -67,6 +67,8 @@ static bool is_common(const struct scenario_action *action)
     case SIM_LOSE_BACKEND:
     case SIM_REFUSE_START:
     case SIM_SLOW_START:
+    case SIM_RESTART_SERVICE:
+    case SIM_UPGRADE_SERVICE:
         return true;
     default:
         return false;
@@ -192,16 +194,22 @@ static void add_resource(struct story *s, int64_t at_ms, const struct scenario_a
 }
 
 /* Adds what often happens while `action` lasts. A server is silent during its maintenance, and a
- * service is stopped in a pause. A fault of the start or stop shows only when the service fails. */
+ * service is stopped in a pause. A fault of the start or stop shows only when the service fails, or
+ * when it leaves a node that has lost its gateway. */
 static void add_companion(
     struct story *s, int64_t at_ms, int64_t lasts_ms, const struct scenario_action *action)
 {
     bool is_command = action->kind == SCENARIO_COMMAND;
     bool is_latent = action->kind == SCENARIO_FAULT &&
                      sim_fault_definition(action->fault.kind)->lifted_by == SIM_ALLOW_START_STOP;
+    bool loses_gateway = action->fault.other == SIM_GATEWAY && action->fault.place >= SIM_NODE;
     struct scenario_action companion;
     int count;
 
+    if (loses_gateway) {
+        companion = make_fault(SIM_REFUSE_START, SIM_NODE + (action->fault.place == SIM_NODE));
+        add_period(s, at_ms, lasts_ms, &companion);
+    }
     at_ms += draw_ms(s, 500, lasts_ms / 2);
     if (is_command && action->command == GROUP_CMD_MAINTENANCE) {
         companion = make_fault(SIM_HANG, SIM_NODE + action->node);

@@ -269,8 +269,8 @@ static void run_story(
     if (record_run_result(state, &verdict, sequence, result)) {
         result->story_ms = sequence->end_ms;
         memcpy(
-            result->prices, promise_get_result(run_get_promise(state->player.run))->prices,
-            sizeof result->prices);
+            result->cost, promise_get_result(run_get_promise(state->player.run))->cost,
+            sizeof result->cost);
     }
 }
 

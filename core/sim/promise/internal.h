@@ -2,6 +2,7 @@
  *
  *   promise.c      keeps what the checks need to know of the past
  *   takeover.c     says on which nodes the service can be had
+ *   cost.c         counts the time without service, by cause
  *   never_none.c, no_harm.c, truth.c   one function for each clause */
 #ifndef BATON_SIM_PROMISE_INTERNAL_H
 #define BATON_SIM_PROMISE_INTERNAL_H
@@ -10,13 +11,14 @@
 #include "sim/world/ability.h"
 
 #define MINUTE_MS     INT64_C(60000)
-#define ANSWER_MS     10000             /* until the next attempt to reach a server */
+#define ANSWER_MS     10000 /* until the next attempt to reach a server */
+#define IDLE_MS       (2 * MINUTE_MS)
 #define ATTEMPT_START GROUP_ACTIONS_MAX /* an attempt other than a remediation */
 
 /* A condition, and when it has last changed. */
 struct period {
     bool holds;
-    int64_t since_ms;
+    int64_t since_ms, before_ms; /* before_ms: for how long the opposite had been true */
 };
 
 struct promise_node {
@@ -33,6 +35,9 @@ struct promise_node {
     struct period idle;      /* the controller can see that nothing runs there */
     struct period lost;      /* it is silent, or lacks the share */
     struct period failing;   /* it has the service, which is visibly down */
+    struct period unfit;     /* a probe of its disk, gateway or link fails */
+    struct period isolated;  /* it is frozen, or has neither the controller nor the share */
+    uint32_t last_failed;    /* the probes whose last result was a failure that counts */
     uint32_t failed_probes;  /* by the last result that was not due to the network or to work */
     uint32_t outage_probes;  /* those of them that have failed while the client was not served */
     bool is_clear;           /* as baton-promises(7) defines it */
@@ -40,42 +45,56 @@ struct promise_node {
     bool was_incomplete;     /* when Baton could last log in, a resource was down or starting */
     bool is_rescued, has_hung_watcher;
     bool is_unrepaired;      /* Baton's last start there has not made the service work */
+    bool had_two_faults;     /* a probe of the policy was failing then too */
     uint32_t uncured_probes; /* the probes that showed that, if the status did not */
     bool owes_message;       /* it was a healthy standby, and no message has followed its loss */
-    int tries;               /* failovers from a working service to it since the last new fault */
+    unsigned left_for; /* the nodes that its present fault has tried, while its service worked */
 
     /* In this outage: */
     bool is_tried;
-    int failed_resource; /* the service that has failed there since the last new fault, or -1 */
+    bool has_failed;     /* the service has been down there, and Baton has not seen it work since */
+    int failed_resource; /* the service that has failed there, and is not mended; or -1 */
+    bool has_failed_status, has_looped; /* how it has failed, if not by answering with errors */
     int attempts[ATTEMPT_START + 1];
 };
 
 struct promise {
     const struct sim *sim;
     struct policy_table policy;
-    int64_t notice_ms; /* time that the probes need */
-    int64_t start_ms;  /* the longest configured start timeout */
+    int64_t notice_ms;                   /* time that the probes need */
+    int64_t start_ms, shortest_start_ms; /* the longest and shortest configured start timeout */
+    bool needs_approval;
     struct promise_status status;
     struct promise_node node[SIM_NODES_MAX];
     uint32_t passed_probes;  /* a probe that has never passed only warns */
     struct period running;   /* a controller runs, and has the group */
+    struct period leading;   /* it may act, and has its network, so that its probes count */
     struct period unclaimed; /* no member of the pool has the group, although one could take it */
     struct period served;    /* as the client sees it */
     struct period down;      /* the client is not served, and a configured check can see that */
     struct period proven;    /* the same, without the help of a probe of the policy */
+    struct period possible;  /* the client is not served, and the service can be had */
     struct period owed;      /* the service is down, and can be had */
     struct period all_silent, no_share, stopped;
-    bool is_rolled_back; /* the pool's store was restored from a backup */
-    int failed_node;     /* the owner whose fault has begun the last outage, or GROUP_NOBODY */
-    int64_t silence_ms;  /* duration of the last time in which all servers were silent */
-    int64_t fault_ms;    /* when a fault has last begun or ended */
-    int64_t owner_ms;    /* when the owner has last changed */
-    int64_t clock_ms;    /* when a clock has last jumped */
-    int64_t busy_ms;     /* when Baton has last acted, or had to wait */
-    int64_t restart_ms;  /* when it has last restarted the service in this outage, or 0 */
-    int64_t doubled_ms;  /* the start timeout after the long starts of this outage, or 0 */
-    int64_t excused_ms;  /* when a price has last explained the outage */
-    int64_t priced_ms[PROMISE_PRICES];
+    bool is_rolled_back;  /* the pool's store was restored from a backup */
+    int failed_node;      /* the owner whose fault has begun the last outage, or GROUP_NOBODY */
+    int64_t change_ms;    /* of the last command, or change in what some node is able to do */
+    int64_t command_ms;   /* of the last command that stops or moves the service */
+    bool is_forced;       /* that command allows a fence */
+    int64_t guard_due_ms; /* the end of the first countdown that a guard has announced, or 0 */
+    int64_t owner_ms;     /* when the owner has last changed */
+    int64_t clock_ms;     /* when a clock has last jumped */
+    int64_t busy_ms;      /* when Baton has last acted, or had to wait */
+    int64_t restart_ms;   /* when it has last restarted the service in this outage, or 0 */
+    int64_t doubled_ms;   /* the start timeout after the long starts of this outage, or 0 */
+    int64_t excused_ms;   /* when a price has last explained the outage */
+    struct {
+        enum promise_cause cause; /* of the outage, since `since_ms` */
+        int64_t since_ms, counted_ms;
+        int64_t acted_ms;         /* when a step has last run */
+        enum promise_cause price; /* for which the move `move_id` has ended a working service */
+        int64_t paid_ms, move_id;
+    } cost;
     struct {
         bool is_open;        /* the last message was not an all-clear */
         int64_t message_ms;  /* when it was sent */
@@ -91,7 +110,7 @@ struct promise {
 static inline void period_set(const struct promise *p, struct period *period, bool holds)
 {
     if (period->holds != holds) {
-        *period = (struct period){holds, p->sim->now_ms};
+        *period = (struct period){holds, p->sim->now_ms, p->sim->now_ms - period->since_ms};
     }
 }
 
@@ -115,16 +134,23 @@ static inline const char *name_of(const struct promise *p, int node)
 /* promise.c */
 void promise_break(struct promise *p, enum promise_kind kind, const char *clause, ...)
     __attribute__((format(printf, 3, 4)));
-/* Counts a price, once for each `occasion_ms`. */
-void promise_pay(struct promise *p, enum promise_price price, int64_t occasion_ms);
+/* True if the move follows a command that an operator has really given. */
+bool promise_is_ordered(const struct promise *p, const struct promise_move *move);
 /* True for the built-in restart of the active node's service. */
 bool promise_is_restart(const struct promise *p, int remediation);
 
 /* takeover.c */
 void takeover_update(struct promise *p);
 
+/* cost.c */
+/* Charges the outage that follows to a price of "no harm". */
+void cost_pay(struct promise *p, enum promise_cause price);
+/* Counts the time since the last call. `wait` is the result of never_none_check. */
+void cost_update(struct promise *p, enum promise_cause wait);
+
 /* The checks. Those of a move or step run when it begins. */
-void never_none_check(struct promise *p);
+/* Returns the stated wait or price that keeps the service down, or PROMISE_CAUSES. */
+enum promise_cause never_none_check(struct promise *p);
 void never_none_check_pool(struct promise *p);
 void never_none_check_move(struct promise *p, const struct promise_move *move);
 void no_harm_check_move(struct promise *p, const struct promise_move *move);

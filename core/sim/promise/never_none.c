@@ -1,9 +1,10 @@
 /* Never none: while the service is down and can be had, Baton does not wait idly. */
 #include "internal.h"
 
-#define IDLE_MS     (2 * MINUTE_MS)
-#define RECOVERY_MS (2 * MINUTE_MS) /* after the share has returned to all nodes */
-#define SLACK_MS    15000           /* for the checks that precede an action */
+#define RECOVERY_MS (2 * MINUTE_MS)  /* after the share has returned to all nodes */
+#define BAD_LINK_MS (10 * MINUTE_MS) /* the limit of that price */
+#define HOT_WAIT_MS 30000            /* beside a hot standby */
+#define SLACK_MS    15000            /* for the checks that precede an action */
 
 /* Returns a node on which the service could be had for the last `ms`, or GROUP_NOBODY. */
 static int find_candidate(const struct promise *p, int64_t ms)
@@ -16,18 +17,22 @@ static int find_candidate(const struct promise *p, int64_t ms)
     return GROUP_NOBODY;
 }
 
-/* Returns a healthy node that this outage has not tried, or GROUP_NOBODY. */
-static int find_untried(const struct promise *p)
+/* Returns a node that this outage has not tried, and that was healthy for `ms`; or GROUP_NOBODY. */
+static int find_untried_for(const struct promise *p, int64_t ms)
 {
     for (int i = 0; i < p->sim->n_nodes; i++) {
         const struct promise_node *n = &p->node[i];
 
-        if (!n->is_tried && has_lasted(p, n->candidate, p->notice_ms) &&
-            has_lasted(p, n->healthy, p->notice_ms)) {
+        if (!n->is_tried && has_lasted(p, n->candidate, ms) && has_lasted(p, n->healthy, ms)) {
             return i;
         }
     }
     return GROUP_NOBODY;
+}
+
+static int find_untried(const struct promise *p)
+{
+    return find_untried_for(p, p->notice_ms);
 }
 
 /* Returns the index of the policy's restart, or -1. */
@@ -48,40 +53,33 @@ static bool is_restarting(const struct promise *p)
     return move->kind == GROUP_MOVE_REMEDIATION && promise_is_restart(p, move->remediation);
 }
 
+/* Only the first countdown that a guard announces for an owner counts, so it has an end. */
+static void track_guard(struct promise *p)
+{
+    if (p->served.holds || p->owner_ms == p->sim->now_ms || p->running.since_ms == p->sim->now_ms) {
+        p->guard_due_ms = 0;
+    }
+    if (p->guard_due_ms == 0) {
+        p->guard_due_ms = p->status.guard_due_ms;
+    }
+}
+
+/* Returns what the policy makes a move wait for, or PROMISE_CAUSES. */
+static enum promise_cause find_move_delay(const struct promise *p)
+{
+    if (p->status.guard_due_ms != 0 && p->sim->now_ms < p->guard_due_ms) {
+        return PROMISE_GUARD;
+    }
+    if (p->no_share.since_ms > 0 &&
+        p->sim->now_ms < p->no_share.since_ms + RECOVERY_MS + SLACK_MS) {
+        return PROMISE_RECOVERY;
+    }
+    return PROMISE_CAUSES;
+}
+
 static bool is_move_delayed(const struct promise *p)
 {
-    return p->status.guard_waits ||
-           has_occurred(p->no_share, p->sim->now_ms - RECOVERY_MS - SLACK_MS);
-}
-
-/* The condition table waits for somebody's job or upgrade, and for the probes after a start. */
-static bool is_resource_awaited(const struct promise *p)
-{
-    if (p->status.owner == GROUP_NOBODY) {
-        return false;
-    }
-
-    const struct ability *owner = &p->node[p->status.owner].can;
-    int64_t longest_ms = sim_max_ms(p->start_ms, p->policy.rules.upgrade_wait_ms);
-    bool has_not_served = owner->up_ms > p->served.since_ms;
-
-    if (owner->has_job) {
-        return p->sim->now_ms < sim_max_ms(p->fault_ms, p->running.since_ms) + longest_ms;
-    }
-    return has_not_served && p->sim->now_ms < owner->up_ms + p->start_ms;
-}
-
-/* Price: after a failure on every node, Baton stays where a resource accepts connections. */
-static bool needs_repaired_standby(const struct promise *p)
-{
-    if (p->status.owner == GROUP_NOBODY || find_untried(p) != GROUP_NOBODY) {
-        return false;
-    }
-
-    const struct promise_node *owner = &p->node[p->status.owner];
-
-    return !owner->candidate.holds && owner->reachable.holds && owner->can.has_share &&
-           (owner->can.accepts || owner->can.hangs);
+    return find_move_delay(p) != PROMISE_CAUSES;
 }
 
 /* Returns when the owner's present or last start began, whoever has begun it. */
@@ -92,13 +90,84 @@ static int64_t find_start_ms(const struct promise *p)
     return owner->job.holds ? owner->job.since_ms : owner->can.up_ms;
 }
 
-/* Price: the doubled timeout also holds for a start that is not a step of a move. */
+/* The condition table waits for somebody's job or upgrade, and for the probes after a start. A new
+ * controller waits anew. */
+static bool is_resource_awaited(const struct promise *p)
+{
+    if (p->status.owner == GROUP_NOBODY) {
+        return false;
+    }
+
+    const struct promise_node *owner = &p->node[p->status.owner];
+    int64_t began_ms = sim_max_ms(find_start_ms(p), p->running.since_ms);
+    int64_t wait_ms = owner->can.is_upgraded ? p->policy.rules.upgrade_wait_ms : p->start_ms;
+    bool has_not_served = owner->can.up_ms > p->served.since_ms;
+
+    return (owner->job.holds || has_not_served) && p->sim->now_ms < began_ms + wait_ms;
+}
+
+/* Price: after a failure on every node, Baton stays where a resource accepts connections. */
+static bool needs_repaired_standby(const struct promise *p)
+{
+    if (p->status.owner == GROUP_NOBODY) {
+        return false;
+    }
+    for (int i = 0; i < p->sim->n_nodes; i++) {
+        if (p->node[i].candidate.holds && !(p->node[i].is_tried && p->node[i].has_failed)) {
+            return false;
+        }
+    }
+
+    const struct promise_node *owner = &p->node[p->status.owner];
+    bool is_open = owner->can.accepts || (owner->can.hangs && !p->proven.holds);
+
+    return !owner->candidate.holds && is_open;
+}
+
+/* Price: a start gets twice the time of the last one that has run out, whoever has begun it. */
 static bool has_long_start(const struct promise *p)
 {
+    const struct promise_step *step = &p->status.step;
+    bool is_step = step->id != 0 && step->kind == GROUP_STEP_START;
+
     if (p->status.owner == GROUP_NOBODY || find_untried(p) != GROUP_NOBODY) {
         return false;
     }
-    return p->sim->now_ms < find_start_ms(p) + p->doubled_ms;
+
+    int64_t taken_ms = p->sim->now_ms - (is_step ? step->began_ms : find_start_ms(p));
+
+    return taken_ms >= p->start_ms && taken_ms < p->doubled_ms;
+}
+
+static bool has_bad_link(const struct promise *p)
+{
+    for (int i = 0; i < p->sim->n_nodes; i++) {
+        bool is_involved = i == p->status.owner || p->node[i].candidate.holds;
+
+        if (is_involved && p->node[i].flaky.holds) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True while a step runs that has not outlasted all timeouts. check_long_start limits a start. */
+static bool is_acting(const struct promise *p)
+{
+    const struct promise_step *step = &p->status.step;
+    bool is_in_time = p->sim->now_ms < step->began_ms + policy_max_move_ms(&p->policy);
+
+    return step->id != 0 && step->kind != GROUP_STEP_STATUS &&
+           (is_in_time || step->kind == GROUP_STEP_START);
+}
+
+/* Returns the stated wait in which Baton may do nothing, or PROMISE_CAUSES. */
+static enum promise_cause find_wait(const struct promise *p)
+{
+    if (has_long_start(p)) {
+        return PROMISE_LONG_START;
+    }
+    return is_resource_awaited(p) ? PROMISE_WORK : find_move_delay(p);
 }
 
 /* 1. Baton is never idle for over two minutes, or for over restarts_within after a restart that did
@@ -106,32 +175,19 @@ static bool has_long_start(const struct promise *p)
 static void check_idle(struct promise *p)
 {
     int restart = find_restart(p);
-    int64_t limit_ms = IDLE_MS;
+    int64_t limit_ms = has_bad_link(p) ? BAD_LINK_MS : IDLE_MS;
+    int node = find_candidate(p, limit_ms + SLACK_MS);
 
     if (restart >= 0 && find_untried(p) == GROUP_NOBODY && p->restart_ms > 0) {
         int64_t due_ms = p->restart_ms + p->policy.rules.remediation[restart].within_ms;
 
         limit_ms = sim_max_ms(limit_ms, due_ms - p->busy_ms);
     }
-
-    int node = find_candidate(p, IDLE_MS + SLACK_MS);
-
-    if (node == GROUP_NOBODY || p->sim->now_ms - p->busy_ms <= limit_ms + SLACK_MS) {
-        return;
+    if (node != GROUP_NOBODY && p->sim->now_ms - p->busy_ms > limit_ms + SLACK_MS) {
+        promise_break(
+            p, PROMISE_NEVER_NONE, "Baton has been idle for %lld s, although %s could serve",
+            (long long)(p->sim->now_ms - p->busy_ms) / 1000, name_of(p, node));
     }
-    if (needs_repaired_standby(p)) {
-        promise_pay(p, PROMISE_REPAIRED_STANDBY, p->served.since_ms);
-        p->busy_ms = p->sim->now_ms;
-        return;
-    }
-    if (has_long_start(p)) {
-        promise_pay(p, PROMISE_LONG_START, find_start_ms(p));
-        p->busy_ms = p->excused_ms = p->sim->now_ms;
-        return;
-    }
-    promise_break(
-        p, PROMISE_NEVER_NONE, "Baton has been idle for %lld s, although %s could serve",
-        (long long)(p->sim->now_ms - p->busy_ms) / 1000, name_of(p, node));
 }
 
 /* 1. A pool that has its quorum is idle while no member has the group. */
@@ -190,57 +246,103 @@ static void check_long_start(struct promise *p)
             p, PROMISE_NEVER_NONE,
             "the start on %s goes on beyond its timeout, although Baton has not tried %s",
             name_of(p, step->node), name_of(p, untried));
-    } else {
-        promise_pay(p, PROMISE_LONG_START, step->began_ms);
-        p->excused_ms = p->sim->now_ms;
+    } else if (
+        p->sim->now_ms - step->began_ms > sim_max_ms(p->start_ms, p->doubled_ms) + SLACK_MS) {
+        promise_break(
+            p, PROMISE_NEVER_NONE, "the start on %s goes on beyond its doubled timeout",
+            name_of(p, step->node));
     }
 }
 
-/* Being busy is not enough: after a repair and a start on each node, the service is back. */
+/* Returns since when Baton has been waiting for a start of the owner's service, or -1. */
+static int64_t find_wait_ms(const struct promise *p)
+{
+    const struct promise_step *step = &p->status.step;
+    bool is_start = step->kind == GROUP_STEP_START || is_restarting(p);
+
+    if (step->id != 0) {
+        return is_start && step->node == p->status.owner ? step->began_ms : -1;
+    }
+    return is_resource_awaited(p) ? sim_max_ms(find_start_ms(p), p->cost.acted_ms) : -1;
+}
+
+/* 4. While a healthy node is untried, Baton waits for no start on a node whose disk, gateway or
+ * link has failed. Beside a hot standby, no wait lasts over 30 s. */
+static void check_needless_wait(struct promise *p)
+{
+    int64_t began_ms = find_wait_ms(p), waited_ms = p->sim->now_ms - began_ms;
+    int untried = find_untried(p), hot = find_untried_for(p, HOT_WAIT_MS + SLACK_MS);
+    bool has_probed = has_lasted(p, p->leading, p->notice_ms + SLACK_MS);
+
+    if (began_ms < 0 || !has_probed || is_move_delayed(p) || has_bad_link(p)) {
+        return;
+    }
+    if (untried != GROUP_NOBODY && waited_ms > SLACK_MS &&
+        has_lasted(p, p->node[p->status.owner].unfit, p->notice_ms)) {
+        promise_break(
+            p, PROMISE_NEVER_NONE,
+            "Baton waits for a start on %s, whose disk, gateway or link has failed, although it "
+            "has "
+            "not tried %s",
+            name_of(p, p->status.owner), name_of(p, untried));
+    } else if (
+        hot != GROUP_NOBODY && group_has_hot_standby(&p->policy.rules) &&
+        waited_ms > HOT_WAIT_MS + SLACK_MS) {
+        promise_break(
+            p, PROMISE_NEVER_NONE, "Baton waits for over 30 s on %s, beside the hot standby %s",
+            name_of(p, p->status.owner), name_of(p, hot));
+    }
+}
+
+/* Being busy is not enough: after a repair and a start on each node, the service is back. A slow
+ * start needs the doubled timeouts before it. */
 static void check_progress(struct promise *p)
 {
     int restart = find_restart(p);
-    int64_t limit_ms = 2 * p->sim->n_nodes * (p->start_ms + IDLE_MS);
+    int64_t since_ms = sim_max_ms(p->excused_ms, p->change_ms);
 
-    limit_ms += restart >= 0 ? p->policy.rules.remediation[restart].within_ms : 0;
+    for (int i = 0; i < p->sim->n_nodes; i++) {
+        int64_t start_ms = sim_max_ms(p->start_ms, 2 * p->node[i].can.start_ms);
+        int64_t limit_ms = 2 * p->sim->n_nodes * (start_ms + IDLE_MS);
 
-    int node = find_candidate(p, limit_ms);
-
-    /* A restart closes the owner's ports, by which needs_repaired_standby knows its price. */
-    if (node == GROUP_NOBODY || is_restarting(p) ||
-        p->sim->now_ms - sim_max_ms(p->excused_ms, p->fault_ms) < limit_ms) {
-        return;
-    }
-    if (needs_repaired_standby(p)) {
-        promise_pay(p, PROMISE_REPAIRED_STANDBY, p->served.since_ms);
-    } else {
-        promise_break(
-            p, PROMISE_NEVER_NONE,
-            "the service is still down, although %s could have served for %lld s", name_of(p, node),
-            (long long)limit_ms / 1000);
+        limit_ms += restart >= 0 ? p->policy.rules.remediation[restart].within_ms : 0;
+        if (has_lasted(p, p->node[i].candidate, limit_ms) &&
+            p->sim->now_ms >= since_ms + limit_ms) {
+            promise_break(
+                p, PROMISE_NEVER_NONE,
+                "the service is still down, although %s could have served for %lld s",
+                name_of(p, i), (long long)limit_ms / 1000);
+        }
     }
 }
 
-void never_none_check(struct promise *p)
+enum promise_cause never_none_check(struct promise *p)
 {
-    const struct promise_step *step = &p->status.step;
-    bool acts = step->id != 0 && step->kind != GROUP_STEP_STATUS;
-
+    track_guard(p);
     if (is_restarting(p)) {
         p->restart_ms = p->sim->now_ms;
     }
     if (has_lasted(p, p->served, MINUTE_MS)) {
         p->restart_ms = p->doubled_ms = 0;
     }
-    if (p->status.guard_waits) {
-        p->excused_ms = p->sim->now_ms;
-    }
-    if (!p->owed.holds || acts || is_move_delayed(p) || is_resource_awaited(p)) {
+
+    enum promise_cause wait = find_wait(p);
+
+    if (!p->owed.holds || is_acting(p) || wait != PROMISE_CAUSES) {
         p->busy_ms = p->sim->now_ms;
     }
-    if (p->owed.holds) {
-        check_idle(p);
-        check_long_start(p);
-        check_progress(p);
+    if (!p->owed.holds) {
+        return PROMISE_CAUSES;
     }
+    if (needs_repaired_standby(p)) { /* Baton must still go on with its restarts. */
+        wait = PROMISE_REPAIRED_STANDBY;
+    }
+    if (wait == PROMISE_GUARD || wait == PROMISE_LONG_START || wait == PROMISE_REPAIRED_STANDBY) {
+        p->excused_ms = p->sim->now_ms;
+    }
+    check_idle(p);
+    check_long_start(p);
+    check_needless_wait(p);
+    check_progress(p);
+    return wait == PROMISE_CAUSES && has_bad_link(p) ? PROMISE_BAD_LINK : wait;
 }

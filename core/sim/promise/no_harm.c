@@ -7,6 +7,8 @@
 #define RETURN_MS       15000 /* for the other servers, after all were silent */
 #define FIRST_STATUS_MS 1000  /* from the start of batond until it has a status */
 #define STALE_MS        30000 /* until the probes have passed often enough after a fault */
+#define LAST_CHECK_MS   10000 /* from the beginning of a check until Baton acts on its result */
+#define LEASE_MS        14000 /* of self-fencing, with the watchdog */
 #define WITNESS_MS      45000 /* for a silent server whose service answers another node */
 
 static bool has_only_instance(const struct promise *p, int node, int64_t since_ms)
@@ -94,15 +96,15 @@ static bool is_cut_off(const struct promise *p, const struct promise_step *step)
            !has_witness(p, step->node);
 }
 
-/* Returns the price that covers the end of a working instance, or PROMISE_PRICES. */
-static enum promise_price find_price(const struct promise *p, const struct promise_step *step)
+/* Returns the price that covers the end of a working instance, or PROMISE_CAUSES. */
+static enum promise_cause find_price(const struct promise *p, const struct promise_step *step)
 {
     const struct promise_node *n = &p->node[step->node];
     int64_t decided_ms = p->status.move.began_ms;
     bool has_not_answered =
         step->kind == GROUP_STEP_FENCE && has_occurred(n->frozen, p->sim->now_ms - ANSWER_MS);
 
-    if (has_not_answered || has_occurred(n->faulty, decided_ms - STALE_MS) ||
+    if (has_not_answered || has_occurred(n->faulty, decided_ms - LAST_CHECK_MS) ||
         has_occurred(n->overdue, decided_ms - FIRST_STATUS_MS)) {
         return PROMISE_ENDED_FAULT;
     }
@@ -116,7 +118,7 @@ static enum promise_price find_price(const struct promise *p, const struct promi
         n->can.restarted_ms <= p->running.since_ms + FIRST_STATUS_MS) {
         return PROMISE_UNSEEN_START;
     }
-    return PROMISE_PRICES;
+    return PROMISE_CAUSES;
 }
 
 /* 1. Baton ends the only serving instance only on command, for a planned move, or for a cause that
@@ -131,38 +133,40 @@ static void check_reason(struct promise *p, const struct promise_step *step)
     bool is_ordered_away = (p->status.maintenance >> step->node & 1) != 0;
     bool is_ours = step->node == p->status.owner || (n->is_rescued && !is_ordered_away);
 
-    if (!serves || !is_ours || is_planned(move) || n->faulty.holds ||
+    if (!serves || !is_ours || n->faulty.holds ||
         !has_only_instance(p, step->node, move->began_ms - STALE_MS)) {
         return;
     }
 
-    enum promise_price price = find_price(p, step);
+    enum promise_cause price = find_price(p, step);
 
     if (step->node != p->status.owner && n->reachable.holds) {
         promise_break(
             p, PROMISE_NO_HARM, "Baton %s %s, which has the rescued and only instance", verb,
             name_of(p, step->node));
-    } else if (price == PROMISE_PRICES) {
+    } else if (price == PROMISE_CAUSES) {
         promise_break(
             p, PROMISE_NO_HARM, "Baton %s %s, although nothing is wrong there", verb,
             name_of(p, step->node));
     } else {
-        promise_pay(p, price, move->began_ms);
+        cost_pay(p, price);
     }
 }
 
 void no_harm_check_reset(struct promise *p, int node)
 {
     const struct promise_node *n = &p->node[node];
-    bool has_cause = has_occurred(n->faulty, p->sim->now_ms - MINUTE_MS) || n->has_hung_watcher;
-    bool has_lost_contact = !has_lasted(p, n->reachable, 2 * MINUTE_MS) ||
-                            !has_lasted(p, p->running, MINUTE_MS) || p->sim->n_injected > 0;
+    const struct sim_watcher *watcher = &p->sim->node[node].watcher;
+    bool is_fenced = watcher->attempt >= watcher->last_created;
+    bool has_expired = has_occurred(n->isolated, p->sim->now_ms - ANSWER_MS) &&
+                       (n->isolated.holds || n->isolated.before_ms >= LEASE_MS);
 
-    if (!p->served.holds || node != p->status.owner || has_cause || p->status.move.by_operator) {
+    if (!p->served.holds || node != p->status.owner || n->faulty.holds || n->has_hung_watcher ||
+        is_fenced) {
         return;
     }
-    if (has_lost_contact) {
-        promise_pay(p, PROMISE_SELF_FENCED, p->sim->now_ms);
+    if (has_expired) {
+        cost_pay(p, PROMISE_SELF_FENCED);
     } else {
         promise_break(
             p, PROMISE_NO_HARM, "%s fences itself, although nothing is wrong there",
@@ -174,7 +178,9 @@ void no_harm_check_reset(struct promise *p, int node)
 static int find_common_failure(const struct promise *p)
 {
     for (int i = 1; i < p->sim->n_nodes; i++) {
-        if (p->node[i].failed_resource != p->node[0].failed_resource) {
+        if (p->node[i].failed_resource != p->node[0].failed_resource ||
+            p->node[i].has_failed_status != p->node[0].has_failed_status ||
+            p->node[i].has_looped != p->node[0].has_looped) {
             return -1;
         }
     }
@@ -189,7 +195,7 @@ static void check_futile_move(struct promise *p, const struct promise_move *move
     bool has_own_fault = p->sim->node[move->from].disk_full ||
                          p->sim->node[move->from].lacks_carrier ||
                          !ability_is_link_clean(p->sim, SIM_NODE + move->from, SIM_GATEWAY);
-    bool accepts = from->can.accepts && has_probe(p, GROUP_ROLE_NONE, true);
+    bool accepts = from->can.accepts && !from->silent.holds && has_probe(p, GROUP_ROLE_NONE, true);
 
     if (find_common_failure(p) >= 0 && accepts && !has_own_fault) {
         promise_break(
@@ -239,14 +245,19 @@ static bool fails_service_probe(const struct promise *p, int node)
 /* 3. While the service works, each new fault of the owner tries an unrepaired node once. */
 static void check_tries(struct promise *p, const struct promise_move *move)
 {
-    struct promise_node *target = &p->node[move->target];
-    const struct ability *from = &p->node[move->from].can;
+    struct promise_node *from = &p->node[move->from];
+    bool was_tried = (from->left_for >> move->target & 1) != 0;
 
-    if (!p->served.holds || from->has_defect || !from->can_stop ||
+    if (!p->served.holds || from->can.has_defect || !from->reachable.holds || !from->can.can_stop ||
         fails_service_probe(p, move->from)) {
         return;
     }
-    if (++target->tries > 1 && target->is_unrepaired) {
+    from->left_for |= 1u << move->target;
+    if (!p->node[move->target].is_unrepaired) {
+        return;
+    }
+    cost_pay(p, PROMISE_UNREPAIRED);
+    if (was_tried) {
         promise_break(
             p, PROMISE_NO_HARM, "Baton stops a working service again for %s, which is unrepaired",
             name_of(p, move->target));
@@ -263,6 +274,10 @@ static void check_target(struct promise *p, const struct promise_move *move)
 
     if (has_lasted(p, n->lost, p->notice_ms)) {
         promise_break(p, PROMISE_NO_HARM, "a planned move goes to %s, which is unhealthy", name);
+    } else if (promise_is_ordered(p, move)) {
+        return; /* An operator may try such a node. */
+    } else if (n->is_unrepaired && n->had_two_faults) {
+        cost_pay(p, PROMISE_UNREPAIRED);
     } else if (n->is_unrepaired) {
         promise_break(p, PROMISE_NO_HARM, "a planned move goes to %s, which is unrepaired", name);
     } else if (
@@ -275,16 +290,17 @@ static void check_target(struct promise *p, const struct promise_move *move)
 
 /* 6. A server that has been clear during its maintenance is not fenced without a person.
  * 7. When all servers were silent and one returns, the others get 15 s to return too. */
-static void check_fence(struct promise *p, int node)
+static void check_fence(struct promise *p, int node, bool is_ordered)
 {
-    bool has_just_ended =
-        !p->all_silent.holds && has_occurred(p->all_silent, p->sim->now_ms - RETURN_MS);
+    bool has_just_ended = !is_ordered && !p->all_silent.holds &&
+                          has_occurred(p->all_silent, p->sim->now_ms - RETURN_MS);
 
     if (p->node[node].is_spared) {
         promise_break(
             p, PROMISE_NO_HARM, "Baton fences %s, which is in maintenance", name_of(p, node));
     } else if (
-        has_just_ended && p->silence_ms >= 20000 && p->running.since_ms < p->all_silent.since_ms) {
+        has_just_ended && p->all_silent.before_ms >= 20000 &&
+        p->running.since_ms < p->all_silent.since_ms) {
         promise_break(
             p, PROMISE_NO_HARM, "Baton fences %s less than 15 s after all servers were silent",
             name_of(p, node));
@@ -293,27 +309,35 @@ static void check_fence(struct promise *p, int node)
 
 void no_harm_check_move(struct promise *p, const struct promise_move *move)
 {
-    if (move->from == GROUP_NOBODY) {
+    bool is_ordered = promise_is_ordered(p, move);
+
+    if (move->from == GROUP_NOBODY || (is_ordered && p->is_forced)) {
         return;
     }
     if (is_planned(move)) {
         check_target(p, move);
-    } else if (move->kind == GROUP_MOVE_FAILOVER) {
+    } else if (move->kind == GROUP_MOVE_FAILOVER && !is_ordered) {
         check_futile_move(p, move);
         check_tries(p, move);
     }
 }
 
+/* A command, a planned move or a policy's own restart is a reason to stop, but none to fence. */
 void no_harm_check_step(struct promise *p, const struct promise_step *step)
 {
-    bool is_requested = p->status.move.kind == GROUP_MOVE_REMEDIATION && p->policy.has_own_restart;
+    const struct promise_move *move = &p->status.move;
+    bool is_ordered = promise_is_ordered(p, move);
+    bool is_requested = move->kind == GROUP_MOVE_REMEDIATION &&
+                        promise_is_restart(p, move->remediation) && p->policy.asks_restart;
 
-    if (p->status.move.by_operator || is_requested || !ends_service(p, step)) {
+    if (!ends_service(p, step) || (is_ordered && p->is_forced)) {
         return;
     }
     if (step->kind == GROUP_STEP_FENCE) {
-        check_fence(p, step->node);
+        check_fence(p, step->node, is_ordered);
+        check_reason(p, step);
+    } else if (!is_ordered && !is_requested && !is_planned(move)) {
+        check_reason(p, step);
+        check_retry(p, step);
     }
-    check_reason(p, step);
-    check_retry(p, step);
 }

@@ -11,18 +11,6 @@
 #define MARGIN_MS        2000      /* by which a unit's own timeout comes before Baton's */
 #define STOP_TIMEOUT_MS  MINUTE_MS /* of a unit that reports none, as the simulator's do */
 
-const char *promise_price_name(enum promise_price price)
-{
-    static const char *const names[PROMISE_PRICES] = {
-        [PROMISE_REPAIRED_STANDBY] = "repaired standby", [PROMISE_LONG_START] = "long start",
-        [PROMISE_ENDED_FAULT] = "ended fault",           [PROMISE_CUT_OFF] = "cut off",
-        [PROMISE_SELF_FENCED] = "expired lease",         [PROMISE_HIDDEN_PORTS] = "blocked port",
-        [PROMISE_UNSEEN_START] = "unseen start",
-    };
-
-    return names[price];
-}
-
 void promise_break(struct promise *p, enum promise_kind kind, const char *clause, ...)
 {
     static const char *const verdicts[] = {
@@ -45,12 +33,6 @@ void promise_break(struct promise *p, enum promise_kind kind, const char *clause
     text_append(&out, "%s at %lld s: %s", verdicts[kind], (long long)p->sim->now_ms / 1000, how);
 }
 
-void promise_pay(struct promise *p, enum promise_price price, int64_t occasion_ms)
-{
-    p->result.prices[price] += p->priced_ms[price] != occasion_ms;
-    p->priced_ms[price] = occasion_ms;
-}
-
 const struct promise_result *promise_get_result(const struct promise *p)
 {
     return &p->result;
@@ -63,11 +45,13 @@ bool promise_is_service_owed(const struct promise *p)
 
 /* ---- The configuration ---- */
 
-struct promise *promise_new(const struct sim *sim)
+struct promise *promise_new(const struct sim *sim, bool needs_approval)
 {
     struct promise *p = memory_calloc(1, sizeof *p);
 
     p->sim = sim;
+    p->needs_approval = needs_approval;
+    p->cost.cause = PROMISE_CAUSES;
     p->status.owner = p->failed_node = GROUP_NOBODY;
     return p;
 }
@@ -99,7 +83,7 @@ void promise_set_policy(struct promise *p, const struct policy_table *table)
 
     for (int i = 0; i < p->sim->n_nodes; i++) {
         p->node[i].is_clear &= rules->n_resources <= p->policy.rules.n_resources;
-        p->node[i].failed_probes = 0;
+        p->node[i].failed_probes = p->node[i].last_failed = p->node[i].left_for = 0;
         memset(p->node[i].attempts, 0, sizeof p->node[i].attempts);
     }
     if (memcmp(rules->resource, p->policy.rules.resource, sizeof rules->resource) != 0) {
@@ -108,6 +92,7 @@ void promise_set_policy(struct promise *p, const struct policy_table *table)
     p->policy = *table;
     p->notice_ms = MINUTE_MS;
     p->start_ms = 0;
+    p->shortest_start_ms = START_TIMEOUT_MS;
     period_set(p, &p->running, false);
     for (int i = 0; i < rules->n_probes; i++) {
         if (tests_service(p, i) && !rules->probe[i].seldom) {
@@ -116,19 +101,42 @@ void promise_set_policy(struct promise *p, const struct policy_table *table)
         }
     }
     for (int i = 0; i < group_count_judged(rules); i++) {
-        p->start_ms = sim_max_ms(p->start_ms, get_start_timeout_ms(p, i));
+        int64_t ms = get_start_timeout_ms(p, i);
+
+        p->start_ms = sim_max_ms(p->start_ms, ms);
+        if (!rules->resource[i].address && ms < p->shortest_start_ms) {
+            p->shortest_start_ms = ms;
+        }
     }
 }
 
 /* ---- What happens ---- */
 
-void promise_note_action(struct promise *p)
+void promise_note_command(struct promise *p, enum group_command command, bool is_forced)
 {
-    p->fault_ms = p->sim->now_ms;
-    for (int i = 0; i < p->sim->n_nodes; i++) {
-        p->node[i].tries = 0;
-        p->node[i].failed_resource = -1;
+    p->change_ms = p->sim->now_ms;
+    switch (command) {
+    case GROUP_CMD_FAILOVER:
+    case GROUP_CMD_FAILBACK:
+    case GROUP_CMD_MAINTENANCE:
+    case GROUP_CMD_DRILL:
+    case GROUP_CMD_FENCE_DRILL:
+    case GROUP_CMD_STOP:
+    case GROUP_CMD_START:
+    case GROUP_CMD_RESTART:
+        p->command_ms = p->sim->now_ms;
+        p->is_forced = is_forced || command == GROUP_CMD_FENCE_DRILL;
+        break;
+    default:
+        break;
     }
+}
+
+bool promise_is_ordered(const struct promise *p, const struct promise_move *move)
+{
+    int64_t due_ms = p->command_ms + policy_max_move_ms(&p->policy);
+
+    return move->by_operator && p->command_ms > 0 && (p->stopped.holds || move->began_ms < due_ms);
 }
 
 void promise_note_trace(struct promise *p, const struct sim_trace *trace)
@@ -138,6 +146,7 @@ void promise_note_trace(struct promise *p, const struct sim_trace *trace)
     } else if (trace->kind == SIM_TRACE_FAULT) {
         if (trace->fault->kind == SIM_RESCUE) {
             p->node[trace->node].is_rescued = true;
+            p->command_ms = 0; /* The rescue is a person's later word. */
         } else if (trace->fault->kind == SIM_JUMP_CLOCK) {
             p->clock_ms = p->sim->now_ms;
         } else if (trace->fault->kind == SIM_ROLL_BACK_STORE) {
@@ -171,29 +180,33 @@ void promise_note_probe(
     struct promise_node *n = &p->node[node];
     int64_t sent_ms = p->sim->now_ms - took_ms;
     uint32_t bit = UINT32_C(1) << probe;
-    bool could_pass = has_lasted(p, n->reachable, took_ms + 1) &&
-                      !has_occurred(n->worked_on, sent_ms) && !has_occurred(n->hidden, sent_ms);
+    bool counts = outcome == GROUP_FAIL && !p->policy.probe[probe].warn_only &&
+                  rules->role != GROUP_ROLE_UPLINK && !has_occurred(n->worked_on, sent_ms) &&
+                  !has_occurred(n->hidden, sent_ms);
 
+    n->last_failed = counts ? n->last_failed | bit : n->last_failed & ~bit;
     if (outcome == GROUP_OK) {
         p->passed_probes |= bit;
         n->failed_probes &= ~bit;
         n->is_unrepaired &= n->uncured_probes != bit;
         n->uncured_probes &= ~bit;
     }
-    if (outcome != GROUP_FAIL || !could_pass || p->policy.probe[probe].warn_only ||
-        rules->role == GROUP_ROLE_UPLINK) {
+    if (!counts || !has_lasted(p, n->reachable, took_ms + 1)) {
         return;
+    }
+    if ((n->failed_probes & bit) == 0) {
+        n->left_for = 0;
     }
     n->failed_probes |= bit;
     n->outage_probes |= bit & p->passed_probes;
 }
 
-static bool has_failed_probe(const struct promise *p, int node, bool by_any_probe)
+static bool has_failed_probe(const struct promise *p, uint32_t failed, bool by_any_probe)
 {
     if (p->status.own_health == GROUP_YES) {
         return false; /* The policy overrules the probes. */
     }
-    for (uint32_t left = p->node[node].outage_probes; left != 0; left &= left - 1) {
+    for (uint32_t left = failed; left != 0; left &= left - 1) {
         int i = __builtin_ctz(left);
         const struct group_probe_rules *rules = &p->policy.rules.probe[i];
 
@@ -213,17 +226,49 @@ static void forget_role_probes(struct promise *p, int node)
         if (p->policy.rules.probe[i].on ==
             (node == p->status.owner ? GROUP_ON_OTHERS : GROUP_ON_OWNER)) {
             p->node[node].failed_probes &= ~(UINT32_C(1) << i);
+            p->node[node].last_failed &= ~(UINT32_C(1) << i);
         }
     }
+}
+
+static bool fails_vital_probe(const struct promise *p, int node)
+{
+    for (uint32_t left = p->node[node].failed_probes; left != 0; left &= left - 1) {
+        if (group_probe_is_vital(&p->policy.rules.probe[__builtin_ctz(left)])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_same_ability(const struct ability *a, const struct ability *b)
+{
+    return a->can_start == b->can_start && a->can_stop == b->can_stop &&
+           a->is_reachable == b->is_reachable && a->has_share == b->has_share;
+}
+
+/* Returns for how long the condition table waits for somebody's work on the service. */
+static int64_t get_patience_ms(const struct promise *p, const struct ability *can)
+{
+    if (can->is_upgraded) {
+        return p->policy.rules.upgrade_wait_ms;
+    }
+    return can->is_stopping ? STOP_TIMEOUT_MS : p->shortest_start_ms - MARGIN_MS;
 }
 
 static void update_node(struct promise *p, int node)
 {
     struct promise_node *n = &p->node[node];
     bool was_healthy = has_lasted(p, n->healthy, 3 * p->notice_ms);
+    const struct ability before = n->can;
 
     n->can = ability_assess(p->sim, node);
+    if (!is_same_ability(&before, &n->can)) {
+        p->change_ms = p->sim->now_ms;
+    }
 
+    bool has_contact = n->can.is_reachable && p->running.holds;
+    bool is_sound = n->can.is_reachable && n->can.can_start && n->can.has_services;
     bool has_defect = n->can.has_defect || n->can.lacks_gateway;
     bool is_rejected =
         node == p->status.owner && (p->status.own_health == GROUP_NO || n->can.fails_probe);
@@ -236,14 +281,14 @@ static void update_node(struct promise *p, int node)
     period_set(p, &n->instance, n->can.has_instance);
     period_set(p, &n->job, n->can.has_job);
     period_set(p, &n->worked_on, n->can.is_worked_on);
-    period_set(
-        p, &n->overdue,
-        has_lasted(p, n->worked_on, n->can.is_stopping ? STOP_TIMEOUT_MS : p->start_ms / 2));
+    period_set(p, &n->overdue, has_lasted(p, n->worked_on, get_patience_ms(p, &n->can)));
+    period_set(p, &n->unfit, fails_vital_probe(p, node));
+    period_set(p, &n->isolated, p->sim->node[node].hung || (!n->can.has_share && !has_contact));
     period_set(p, &n->hidden, p->sim->node[node].hides_ports);
     period_set(p, &n->rejects, p->sim->node[node].blocks_login);
     period_set(p, &n->unready, n->can.fails_check);
     period_set(p, &n->faulty, has_defect || n->failed_probes != 0 || is_rejected);
-    period_set(p, &n->healthy, n->can.can_start && n->can.has_services && n->failed_probes == 0);
+    period_set(p, &n->healthy, is_sound && n->failed_probes == 0);
     period_set(p, &n->lost, n->can.is_silent || (!n->can.has_share && n->failed_probes != 0));
     period_set(
         p, &n->flaky,
@@ -289,8 +334,13 @@ static bool is_outage_visible(const struct promise *p, bool by_any_check)
     if (!server->on || server->hung || p->sim->unplugged[SIM_NODE + owner]) {
         return n->silent.holds;
     }
-    return n->reachable.holds &&
-           (has_failed_status || server->lacks_carrier || has_failed_probe(p, owner, by_any_check));
+    if (!n->reachable.holds) { /* Its login or its link fails, so only the probes can tell. */
+        uint32_t failed = n->last_failed & p->passed_probes;
+
+        return by_any_check && (n->silent.holds || has_failed_probe(p, failed, false));
+    }
+    return has_failed_status || server->lacks_carrier ||
+           has_failed_probe(p, n->outage_probes, by_any_check);
 }
 
 /* The services that run on all nodes are requirements only if more than addresses move. */
@@ -326,14 +376,11 @@ static void update_group(struct promise *p)
         silent += p->node[i].silent.holds;
         lacking += !p->node[i].silent.holds && lacks_requirement(p, i);
     }
-    if (p->all_silent.holds) {
-        p->silence_ms = p->sim->now_ms - p->all_silent.since_ms;
-    }
     if (p->served.holds && !p->sim->count.client) {
         p->failed_node = find_failed_owner(p);
     }
     period_set(p, &p->all_silent, silent == p->sim->n_nodes && p->running.holds);
-    period_set(p, &p->no_share, lacking > 1);
+    period_set(p, &p->no_share, lacking > 1 && lacking + silent == p->sim->n_nodes);
     period_set(p, &p->stopped, p->status.wanted == GROUP_WANT_STOPPED);
     period_set(p, &p->served, p->sim->count.client);
     period_set(p, &p->down, is_outage_visible(p, true));
@@ -359,6 +406,7 @@ static void update_attempts(struct promise *p, int node)
 {
     struct promise_node *n = &p->node[node];
     bool is_owner = node == p->status.owner;
+    bool has_other_failure = n->can.failed != n->failed_resource && p->status.step.id == 0;
     bool is_owner_sound =
         p->status.owner == GROUP_NOBODY || p->node[p->status.owner].can.has_services;
 
@@ -367,8 +415,12 @@ static void update_attempts(struct promise *p, int node)
         memset(n->attempts, 0, sizeof n->attempts);
         n->failed_resource = -1;
     }
+    if (n->can.can_start || !p->sim->node[node].on || (is_owner && has_other_failure)) {
+        n->failed_resource = -1;
+    }
     if (is_owner) {
         n->is_tried = true;
+        n->has_failed = !p->served.holds || (n->has_failed && p->status.step.id != 0);
     } else if (has_lasted(p, p->served, MINUTE_MS) && is_owner_sound) {
         n->is_tried = false;
     }
@@ -397,18 +449,19 @@ static void forget_unseen_failure(struct promise *p, int node)
 static void begin_move(struct promise *p, const struct promise_move *move)
 {
     struct promise_node *n = &p->node[move->target];
+    bool is_ordered = promise_is_ordered(p, move);
 
-    if (move->by_operator || move->kind == GROUP_MOVE_FAILBACK || move->kind == GROUP_MOVE_MANUAL) {
+    if (is_ordered || move->kind == GROUP_MOVE_FAILBACK || move->kind == GROUP_MOVE_MANUAL) {
         p->failed_node = GROUP_NOBODY; /* The history may give the move as the cause. */
     }
-    if (move->by_operator && move->from != GROUP_NOBODY) {
-        forget_unseen_failure(p, move->from);
-    }
-    if (move->by_operator) {
+    no_harm_check_move(p, move);
+    if (is_ordered) {
+        if (move->from != GROUP_NOBODY) {
+            forget_unseen_failure(p, move->from);
+        }
         return;
     }
     never_none_check_move(p, move);
-    no_harm_check_move(p, move);
     if (move->kind != GROUP_MOVE_EVICT && p->down.holds) {
         n->attempts[move->kind == GROUP_MOVE_REMEDIATION ? move->remediation : ATTEMPT_START]++;
     }
@@ -418,19 +471,23 @@ static void begin_move(struct promise *p, const struct promise_move *move)
 static void end_move(struct promise *p, const struct promise_move *move)
 {
     struct promise_node *n = &p->node[move->target];
-    bool is_undisturbed = p->fault_ms < move->began_ms && p->running.since_ms < move->began_ms &&
+    bool is_undisturbed = p->change_ms < move->began_ms && p->running.since_ms < move->began_ms &&
                           p->status.wanted == GROUP_WANT_RUNNING &&
                           ability_can_lead(p->sim, p->sim->controller_place);
     bool has_started = move->kind != GROUP_MOVE_EVICT && (move->kind != GROUP_MOVE_REMEDIATION ||
                                                           promise_is_restart(p, move->remediation));
 
-    if (p->sim->node[move->target].shuts_down) {
-        return;
+    if (p->sim->node[move->target].shuts_down || n->unfit.holds || n->can.is_upgraded) {
+        return; /* The service is not at fault. */
     }
     if (has_started && is_undisturbed && n->failing.holds && n->can.can_stop && n->can.has_share &&
         !n->can.can_start) {
         n->is_unrepaired = true;
         n->uncured_probes = n->can.shows_defect ? 0 : n->outage_probes;
+        n->had_two_faults = n->can.fails_probe;
+        n->has_failed_status = n->can.shows_defect;
+        n->has_looped =
+            n->can.failed >= 0 && p->sim->node[move->target].resource[n->can.failed].loops;
         n->failed_resource = n->can.hangs ? -1 : n->can.failed;
     }
 }
@@ -468,6 +525,7 @@ void promise_observe(struct promise *p, const struct promise_status *status)
     takeover_update(p);
     if (!status->has_controller) {
         never_none_check_pool(p);
+        cost_update(p, PROMISE_CAUSES);
         return;
     }
 
@@ -485,5 +543,5 @@ void promise_observe(struct promise *p, const struct promise_status *status)
     if (status->step.id != 0 && status->step.id != before.step.id) {
         no_harm_check_step(p, &status->step);
     }
-    never_none_check(p);
+    cost_update(p, never_none_check(p));
 }

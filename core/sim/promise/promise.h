@@ -5,7 +5,8 @@
  * and shows. It has no access to the engine, and so can't share a wrong belief. It applies while a
  * controller runs, and to faults that a configured check can see.
  *
- * A check excuses only the prices that the manual states, and counts each use. */
+ * A check excuses only the waits and prices that the manual states, each for a limited time. Their
+ * cost is counted: the time in which clients were down although the service could be had. */
 #ifndef BATON_SIM_PROMISE_PROMISE_H
 #define BATON_SIM_PROMISE_PROMISE_H
 
@@ -21,7 +22,8 @@ enum promise_kind {
     PROMISE_TRUTH,
 };
 
-enum promise_price {
+/* Why clients were down. The first ones are the prices of baton-promises(7). */
+enum promise_cause {
     PROMISE_REPAIRED_STANDBY = 0,
     PROMISE_LONG_START,
     PROMISE_UNSEEN_START,
@@ -29,18 +31,37 @@ enum promise_price {
     PROMISE_CUT_OFF,
     PROMISE_SELF_FENCED,
     PROMISE_HIDDEN_PORTS,
-    PROMISE_PRICES,
+    PROMISE_BAD_LINK,
+    PROMISE_UNREPAIRED,
+    PROMISE_UNWATCHED,
+    PROMISE_DETECTION,
+    PROMISE_GUARD,
+    PROMISE_RECOVERY,
+    PROMISE_WORK,
+    PROMISE_REPAIR,
+    PROMISE_STOP,
+    PROMISE_FENCE,
+    PROMISE_START,
+    PROMISE_RETRY,
+    PROMISE_CAUSES, /* as a value: none */
 };
 
-/* Returns the name under which baton-promises(7) states the price. */
-const char *promise_price_name(enum promise_price price);
+#define PROMISE_PRICES PROMISE_UNWATCHED
+
+struct promise_cost {
+    int64_t count, ms; /* how often a cause has kept clients waiting, and for how long */
+};
+
+/* Return the name of a cause in baton-promises(7), and what it means for the user. */
+const char *promise_cause_name(enum promise_cause cause);
+const char *promise_cause_meaning(enum promise_cause cause);
 
 struct promise_result {
     /* The wording of the first broken clause, which also identifies it; NULL if all have held. */
     const char *clause;
     enum promise_kind kind;
     char text[GROUP_TEXT_MAX]; /* which promise is broken, when and how */
-    int prices[PROMISE_PRICES];
+    struct promise_cost cost[PROMISE_CAUSES];
 };
 
 /* What an operator has ordered, and what Baton is doing, as `baton status` shows it. */
@@ -48,11 +69,11 @@ struct promise_status {
     bool has_member;     /* a member of a pool runs, and reaches a quorum of etcd */
     bool has_controller; /* if false, the following members are unset */
     enum group_wanted wanted;
-    bool asks;            /* for an approval, or which of two journals or instances is right */
-    int owner;            /* the node of the last grant */
-    unsigned maintenance; /* bit set of nodes */
-    unsigned forbidden;   /* nodes to which the policy's own guards allow no failover */
-    bool guard_waits;     /* a guard of a failover counts down a time */
+    enum group_blocked blocked; /* counts only if the world gives a reason for it */
+    int owner;                  /* the node of the last grant */
+    unsigned maintenance;       /* bit set of nodes */
+    unsigned forbidden;         /* nodes to which the policy's own guards allow no failover */
+    int64_t guard_due_ms; /* when the countdown of a failover's guard is to end; 0: none runs */
     enum group_answer
         own_health; /* of the owner, by the policy's own `health`; UNSURE without one */
     struct promise_move {
@@ -82,14 +103,14 @@ struct promise_report {
 
 struct promise;
 
-/* Borrows `sim`. Free the result with memory_free. */
-struct promise *promise_new(const struct sim *sim);
+/* Borrows `sim`. `needs_approval` is for failover="ask". Free the result with memory_free. */
+struct promise *promise_new(const struct sim *sim, bool needs_approval);
 
 /* Call when a controller starts, and after each reload. */
 void promise_set_policy(struct promise *p, const struct policy_table *table);
 
-/* Call before each fault, repair or command of the scenario. */
-void promise_note_action(struct promise *p);
+/* Call before each command of an operator. */
+void promise_note_command(struct promise *p, enum group_command command, bool is_forced);
 void promise_note_trace(struct promise *p, const struct sim_trace *trace);
 void promise_note_probe(
     struct promise *p, int node, int probe, enum group_outcome outcome, int64_t took_ms);

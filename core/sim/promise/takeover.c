@@ -16,11 +16,10 @@ static void update_clear(struct promise *p, int node)
     const struct promise_step *step = &p->status.step;
     bool is_paused = p->status.wanted == GROUP_WANT_PAUSED;
     bool may_run = n->can.has_instance || node == p->status.owner || p->sim->node[node].old.exists;
+    bool is_in_reach = p->running.holds && n->reachable.holds && n->can.can_stop;
     bool starts_elsewhere = p->running.holds && step->id != 0 && step->kind == GROUP_STEP_START;
 
-    period_set(
-        p, &n->idle,
-        p->running.holds && n->can.can_stop && !may_run && !is_paused && step->id == 0);
+    period_set(p, &n->idle, is_in_reach && !may_run && !is_paused && step->id == 0);
     if (may_run || is_paused) {
         n->is_clear = false;
     } else if (has_lasted(p, n->idle, ANSWER_MS) || starts_elsewhere) {
@@ -45,14 +44,17 @@ static bool would_fence_work(const struct promise *p, int level, int node)
     return !fence->is_fence_hook || !sim_lacks_hook(&p->sim->hooks, "fence");
 }
 
+/* A standby that answers is fenced only for an instance that Baton sees there. */
 static bool can_fence(const struct promise *p, int node)
 {
+    const struct promise_node *n = &p->node[node];
     bool needs_person = is_in_maintenance(p, node) || p->sim->node[node].old.exists ||
                         node == p->sim->home ||
                         sim_store_needs_node(p->sim, p->sim->controller_place, node);
-    bool is_broken = p->sim->fence != SIM_FENCE_WORKS || p->sim->n_injected > 0;
+    bool shows_instance = n->reachable.holds && n->can.has_instance && !n->can.runs_outside;
+    bool has_cause = n->silent.holds || node == p->status.owner || shows_instance;
 
-    if (needs_person || is_broken || !p->node[node].silent.holds) {
+    if (needs_person || !ability_can_fence(p->sim) || !has_cause) {
         return false;
     }
     for (int level = 0; level < p->policy.rules.n_fences; level++) {
@@ -63,19 +65,43 @@ static bool can_fence(const struct promise *p, int node)
     return false;
 }
 
+/* True if Baton waits for a person, and the configuration or the world gives it a reason to. */
+static bool awaits_person(const struct promise *p)
+{
+    int instances = 0;
+
+    for (int i = 0; i < p->sim->n_nodes; i++) {
+        instances += p->node[i].can.has_instance;
+    }
+    switch (p->status.blocked) {
+    case GROUP_BLOCKED_ASK:
+        return p->needs_approval;
+    case GROUP_BLOCKED_EPOCH:
+        return p->is_rolled_back;
+    case GROUP_BLOCKED_SPLIT_BRAIN:
+        return instances > 1;
+    default:
+        return false;
+    }
+}
+
 /* The group is neither paused nor stopped, no approval is pending, the journal is writable, and the
  * controller has its network and a pool its quorum. */
 static bool may_act(const struct promise *p)
 {
-    if (p->status.wanted != GROUP_WANT_RUNNING || p->status.asks) {
+    if (p->status.wanted != GROUP_WANT_RUNNING || awaits_person(p)) {
         return false;
     }
     return p->running.holds && ability_can_lead(p->sim, p->sim->controller_place);
 }
 
-/* A running service needs a restart, which the policy may have removed or restricted. */
+/* Only the user's own policy may forbid a node. A running service needs a restart, which that
+ * policy may have removed or restricted. */
 static bool is_allowed(const struct promise *p, int node)
 {
+    if (p->policy.is_shipped) {
+        return true;
+    }
     if (node != p->status.owner) {
         return (p->status.forbidden >> node & 1) == 0;
     }
@@ -89,10 +115,7 @@ static bool is_allowed(const struct promise *p, int node)
 
 static bool can_serve(const struct promise *p, int node)
 {
-    const struct ability *can = &p->node[node].can;
-
-    if (!can->can_start || 2 * can->start_ms > p->start_ms || is_in_maintenance(p, node) ||
-        !is_allowed(p, node)) {
+    if (!p->node[node].can.can_start || is_in_maintenance(p, node) || !is_allowed(p, node)) {
         return false;
     }
     for (int i = 0; i < p->sim->n_nodes; i++) {
@@ -105,14 +128,19 @@ static bool can_serve(const struct promise *p, int node)
 
 void takeover_update(struct promise *p)
 {
-    bool is_wanted = p->down.holds && may_act(p), can_be_had = false;
+    period_set(p, &p->leading, may_act(p));
+
+    bool is_wanted = !p->served.holds && p->leading.holds, can_be_had = false;
 
     for (int i = 0; i < p->sim->n_nodes; i++) {
         update_clear(p, i);
     }
     for (int i = 0; i < p->sim->n_nodes; i++) {
-        period_set(p, &p->node[i].candidate, is_wanted && can_serve(p, i));
-        can_be_had |= p->node[i].candidate.holds;
+        bool is_able = is_wanted && can_serve(p, i);
+
+        period_set(p, &p->node[i].candidate, is_able && p->down.holds);
+        can_be_had |= is_able;
     }
-    period_set(p, &p->owed, can_be_had);
+    period_set(p, &p->possible, can_be_had);
+    period_set(p, &p->owed, can_be_had && p->down.holds);
 }

@@ -43,7 +43,7 @@ static void check_outage_message(struct promise *p, const struct promise_report 
 {
     if (report->resolved && is_outage(p, p->notice_ms)) {
         promise_break(p, PROMISE_TRUTH, "a message says \"resolved\", but the service is down");
-    } else if (!p->shown.is_open && is_outage(p, MINUTE_MS + p->notice_ms)) {
+    } else if (!p->shown.is_open && is_outage(p, p->notice_ms)) {
         promise_break(p, PROMISE_TRUTH, "no message reports an outage of over a minute");
     }
 }

@@ -24,7 +24,7 @@ void audit_init(struct run *run)
     bool is_expected = expects_promises(run->scenario);
 
     if (!run->setup.second && (is_expected || run->setup.audited)) {
-        run->audit.promise = promise_new(run->sim);
+        run->audit.promise = promise_new(run->sim, run->setup.site->ask);
         run_check_reports(run, is_expected);
     }
 }
@@ -55,11 +55,11 @@ void audit_set_policy(struct run *run, const struct policy *policy)
     }
 }
 
-void audit_note_action(struct run *run)
+void audit_note_action(struct run *run, const struct scenario_action *action)
 {
-    if (run->audit.promise != NULL) {
-        promise_note_action(run->audit.promise);
-        run->audit.has_news = true;
+    run->audit.has_news = true;
+    if (run->audit.promise != NULL && action->kind == SCENARIO_COMMAND && !action->second) {
+        promise_note_command(run->audit.promise, action->command, action->force);
     }
 }
 
@@ -98,7 +98,8 @@ void audit_note_record(
 }
 
 /* A guard that only waits, as those of the shipped policies do, forbids nothing. */
-static void read_guards(const struct controller *controller, struct promise_status *status)
+static void read_guards(
+    const struct controller *controller, int64_t behind_ms, struct promise_status *status)
 {
     const struct group *g = controller_group(controller);
     struct controller_verdict guard[GROUP_NODES_MAX * GROUP_TRANSITIONS_MAX];
@@ -109,10 +110,16 @@ static void read_guards(const struct controller *controller, struct promise_stat
         if (guard[i].from != FSM_STANDBY || guard[i].to != FSM_FAILING_OVER) {
             continue;
         }
-        if (guard[i].answer == GROUP_YES || g->rules.transition[guard[i].transition].only_waits) {
+
+        bool only_waits = g->rules.transition[guard[i].transition].only_waits;
+        bool counts_down = guard[i].answer != GROUP_YES && guard[i].again_ms != GROUP_NEVER_MS;
+
+        if (guard[i].answer == GROUP_YES || only_waits) {
             status->forbidden &= ~(1u << guard[i].node);
         }
-        status->guard_waits |= guard[i].answer != GROUP_YES && guard[i].again_ms != GROUP_NEVER_MS;
+        if (only_waits && counts_down) {
+            status->guard_due_ms = sim_max_ms(status->guard_due_ms, guard[i].again_ms + behind_ms);
+        }
     }
 }
 
@@ -126,8 +133,7 @@ static struct promise_status read_status(const struct run *run, const struct con
     struct promise_status status = {
         .has_controller = true,
         .wanted = g->wanted,
-        .asks = g->blocked == GROUP_BLOCKED_ASK || g->blocked == GROUP_BLOCKED_EPOCH ||
-                g->blocked == GROUP_BLOCKED_SPLIT_BRAIN,
+        .blocked = g->blocked,
         .owner = g->owner,
         .move =
             {move->id, move->began_ms + behind_ms, move->kind, move->from, move->target,
@@ -145,7 +151,7 @@ static struct promise_status read_status(const struct run *run, const struct con
         status.own_health = g->node[g->owner].health.verdict;
     }
     if (!run->sim->count.client) {
-        read_guards(controller, &status);
+        read_guards(controller, behind_ms, &status);
     }
     return status;
 }

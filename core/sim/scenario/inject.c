@@ -427,7 +427,7 @@ enum baton_err run_execute_action(
     enum baton_err err = BATON_OK;
 
     expectation_reset_restarts(run);
-    audit_note_action(run);
+    audit_note_action(run, action);
     if (action->second) {
         return second_group_run_action(run, action, error);
     }

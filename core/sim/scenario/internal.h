@@ -335,7 +335,7 @@ void expectation_count_restart(struct run *run, const struct group *group);
 void audit_init(struct run *run);
 void audit_fini(struct run *run);
 void audit_set_policy(struct run *run, const struct policy *policy);
-void audit_note_action(struct run *run);
+void audit_note_action(struct run *run, const struct scenario_action *action);
 void audit_note_trace(struct run *run, const struct sim_trace *trace);
 void audit_note_record(
     struct run *run, const struct controller *controller, const struct group_record *record);

@@ -2,6 +2,12 @@
 #include "base/names.h"
 #include "internal.h"
 
+#include <string.h>
+
+/* The limits of the price "bad link" in baton-promises(7). */
+#define USABLE_LOSS     0.3
+#define USABLE_DELAY_MS 500
+
 static bool is_clean(const struct sim_link *link)
 {
     return !link->cut && link->loss == 0 && link->delay_ms == 0;
@@ -12,6 +18,18 @@ bool ability_is_link_clean(const struct sim *sim, int a, int b)
     a = model_resolve_host(sim, a);
     b = model_resolve_host(sim, b);
     return is_clean(&sim->link[a][b]) && is_clean(&sim->link[b][a]);
+}
+
+/* True if commands get through, if only at a later attempt. */
+static bool is_link_usable(const struct sim *sim, int a, int b)
+{
+    a = model_resolve_host(sim, a);
+    b = model_resolve_host(sim, b);
+
+    const struct sim_link *there = &sim->link[a][b], *back = &sim->link[b][a];
+
+    return !there->cut && !back->cut && there->loss <= USABLE_LOSS && back->loss <= USABLE_LOSS &&
+           there->delay_ms + back->delay_ms <= USABLE_DELAY_MS;
 }
 
 bool ability_can_lead(const struct sim *sim, int place)
@@ -49,6 +67,18 @@ static bool has_command_fault(const struct sim *sim, int node)
     return false;
 }
 
+bool ability_can_fence(const struct sim *sim)
+{
+    for (int i = 0; i < sim->n_injected; i++) {
+        const char *effect = sim->injected_faults[i].effect;
+
+        if (strncmp(effect, "service", 7) != 0 && strncmp(effect, "address", 7) != 0) {
+            return false;
+        }
+    }
+    return sim->fence == SIM_FENCE_WORKS;
+}
+
 static bool can_reach_clients(const struct sim *sim, int node)
 {
     for (int i = 0; i < sim->n_addresses; i++) {
@@ -66,6 +96,7 @@ static void assess_server(const struct sim *sim, int node, struct ability *a)
     int place = SIM_NODE + node, controller = sim_daemon_host(sim_current_daemon(sim));
     bool is_awake = !model_is_host_unresponsive(sim, place);
     bool has_login = !at->locked && !at->disk_hangs && !at->old.exists;
+    bool is_in_reach = is_awake && has_login && is_link_usable(sim, controller, place);
     bool reaches_share = ability_is_link_clean(sim, place, SIM_SHARE) && !at->share_cut;
     bool has_ports = !at->ports_occupied && !at->hides_ports;
     bool fails_probe = has_failing_stub(sim, node, SIM_STUB_PROBE);
@@ -78,8 +109,7 @@ static void assess_server(const struct sim *sim, int node, struct ability *a)
     a->lacks_gateway = !sim->unplugged[place] && !model_is_link_up(sim, place, SIM_GATEWAY);
     a->has_defect =
         at->shuts_down || at->disk_full || at->disk_hangs || at->lacks_carrier || !a->has_share;
-    a->has_job = at->packages_locked || sim->now_ms < at->upgrade_ms;
-    a->can_stop = a->is_reachable && reaches_share && !has_command_fault(sim, node);
+    a->can_stop = is_in_reach && reaches_share && !has_command_fault(sim, node);
     a->can_start = a->can_stop && !a->has_defect && has_ports && has_requirements &&
                    can_reach_clients(sim, node);
     a->fails_check = has_failing_stub(sim, node, SIM_STUB_CHECK);
@@ -108,21 +138,32 @@ static bool is_new(const struct sim *sim, const struct sim_resource *r)
     return r->optional;
 }
 
+/* True if the unit is active, and no port would show that its service is not there (yet). */
+static bool seems_to_run(const struct sim *sim, const struct sim_resource *r)
+{
+    bool has_restarted = r->restarted_ms != 0 && sim->now_ms >= r->restarted_ms;
+
+    return r->ending == SIM_ENDING_UNNOTICED || (has_restarted && !ports_has_port(sim, r->name));
+}
+
 static void assess_state(const struct sim *sim, int node, int index, struct ability *a)
 {
     const struct sim_resource *r = &sim->node[node].resource[index];
     bool moves = model_is_resource_movable(sim, r->name);
     bool is_service = sim_is_service_resource(r->name);
+    bool is_locked = sim->node[node].packages_locked || sim->now_ms < sim->node[node].upgrade_ms;
     bool is_excused = moves && is_worked_on(sim, node, r);
     bool misbehaves = r->hung || r->slow || sim_has_errors(r) || r->orphaned || r->status_hangs;
 
     a->has_instance |= moves && !sim_is_resource_stopped(r);
-    a->has_job |= r->job != SIM_JOB_NONE && r->job != SIM_JOB_LOOPING;
+    a->is_upgraded |= is_locked && !r->up && r->ending == SIM_ENDING_STOP;
+    a->has_job |= a->is_upgraded || (r->job != SIM_JOB_NONE && r->job != SIM_JOB_LOOPING);
+    a->runs_outside |= r->outside;
     if (is_new(sim, r)) {
         return;
     }
     a->has_defect |= misbehaves || (!r->up && !is_excused) || replica_is_suspended(sim, r);
-    a->shows_defect |= !r->up && (moves || is_service) && r->ending != SIM_ENDING_UNNOTICED;
+    a->shows_defect |= !r->up && (moves || is_service) && !seems_to_run(sim, r);
     a->is_worked_on |= is_excused;
     a->is_stopping |= is_excused && sim->now_ms < r->restarted_ms - r->start_ms;
     a->restarted_ms = sim_max_ms(a->restarted_ms, r->restarted_ms);

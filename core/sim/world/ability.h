@@ -18,14 +18,16 @@ struct ability {
     bool shows_defect; /* a status check would show a resource as down */
     bool is_worked_on; /* somebody restarts or upgrades a resource, and a status check shows that */
     bool is_stopping;  /* that restart has not stopped it yet */
-    bool has_job;      /* a resource is starting or stopping, or a package manager is at work */
+    bool is_upgraded;  /* a resource was told to stop, and a package manager is at work */
+    bool has_job;      /* that, or a resource is starting or stopping */
+    bool runs_outside; /* a service runs outside its unit */
     bool accepts;      /* a service with a port responds, if only with an error */
     bool hangs;        /* a service accepts connections, and does not respond */
     int failed;        /* index of the first service that is down or responds with errors; or -1 */
     int64_t restarted_ms; /* when the service manager ends the job of a restart by hand, or 0 */
     int64_t up_ms;        /* when a service has last come up */
 
-    /* What Baton could achieve there. */
+    /* What Baton could achieve there, also over a link that is only a little bad. */
     bool can_stop;     /* a stop would succeed, and could be confirmed */
     bool can_start;    /* after a stop and a start, clients would be served */
     bool has_services; /* the services that run on all nodes work */
@@ -38,6 +40,9 @@ struct ability ability_assess(const struct sim *sim, int node);
 
 /* True if packets get from one host to the other and back, without loss or delay. */
 bool ability_is_link_clean(const struct sim *sim, int a, int b);
+
+/* True if no fault affects the fence, or a command that may be part of one. */
+bool ability_can_fence(const struct sim *sim);
 
 /* True if the daemon at `place` is awake, has its network, can write its journal, and in a pool
  * reaches a quorum of etcd. */

@@ -84,28 +84,52 @@ static int count_faults(const struct args *args)
     return args->faults >= 0 ? (int)args->faults : 1;
 }
 
-static void print_prices(const struct explore_result *result)
+/* Prints the causes of the stories' outages, the longest first. */
+static void print_lost_time(const struct explore_result *result)
 {
-    const char *heading = "\nHow often the stories paid a price that baton-promises(7) states:\n";
+    int64_t left_ms[PROMISE_CAUSES], total_ms = 0;
 
-    for (enum promise_price price = 0; price < PROMISE_PRICES; price++) {
-        if (result->prices[price] > 0) {
-            printf(
-                "%s%7lld  %s\n", heading, (long long)result->prices[price],
-                promise_price_name(price));
-            heading = "";
+    for (int i = 0; i < PROMISE_CAUSES; i++) {
+        left_ms[i] = result->cost[i].ms;
+        total_ms += left_ms[i];
+    }
+    if (result->stories == 0) {
+        return;
+    }
+    printf(
+        "\nIn the stories, clients were down for %lld s although the service could be had.\n"
+        "baton-promises(7) explains the causes.\n",
+        (long long)total_ms / 1000);
+    for (;;) {
+        enum promise_cause longest = 0;
+
+        for (enum promise_cause cause = 0; cause < PROMISE_CAUSES; cause++) {
+            longest = left_ms[cause] > left_ms[longest] ? cause : longest;
         }
+        if (left_ms[longest] < 1000) {
+            return;
+        }
+        printf(
+            "%7lld s  %-17s  %s\n", (long long)left_ms[longest] / 1000, promise_cause_name(longest),
+            promise_cause_meaning(longest));
+        left_ms[longest] = 0;
     }
 }
 
-static json_t *prices_to_json(const struct explore_result *result)
+static void add_costs(json_t *object, const struct explore_result *result)
 {
-    json_t *prices = json_object();
+    json_t *prices = json_object(), *lost = json_object();
 
-    for (enum promise_price price = 0; price < PROMISE_PRICES; price++) {
-        json_object_set_new(prices, promise_price_name(price), json_integer(result->prices[price]));
+    for (enum promise_cause cause = 0; cause < PROMISE_CAUSES; cause++) {
+        const char *name = promise_cause_name(cause);
+
+        json_object_set_new(lost, name, json_integer(result->cost[cause].ms));
+        if (cause < PROMISE_PRICES) {
+            json_object_set_new(prices, name, json_integer(result->cost[cause].count));
+        }
     }
-    return prices;
+    json_object_set_new(object, "prices", prices);
+    json_object_set_new(object, "lost_ms", lost);
 }
 
 static void print_success(const struct args *args, const struct explore_result *result)
@@ -134,7 +158,7 @@ static void print_success(const struct args *args, const struct explore_result *
             (long long)result->story_ms / 3600000);
     }
     printf("Nothing was found: no promise was broken.\n");
-    print_prices(result);
+    print_lost_time(result);
 }
 
 static void print_statistics(const struct explore_result *result)
@@ -167,7 +191,7 @@ static void print_result(
             (json_int_t)done->pruned, "decisions", (json_int_t)result->points, "waits",
             (json_int_t)result->waits, "bound_ms", (json_int_t)result->bound_ms);
         json_object_set_new(object, "stories", json_integer(result->stories));
-        json_object_set_new(object, "prices", prices_to_json(result));
+        add_costs(object, result);
         if (result->livelock[0] != '\0') {
             json_object_set_new(object, "livelock", json_string(result->livelock));
         }
