@@ -150,10 +150,10 @@ local function choose_host(list, p, node)
     end
     -- Without a status, only a connection shows that the node still has the floating address. And if the clients have
     -- a network of their own, the node may have lost only the other one.
-    local has_own_network = node.owns_group and not list.host.has_reached_address()
     local has_served_there = list.clients and list:has_ever_passed(list.clients)
-    local checks_address = (node.running == nil or has_own_network) and has_served_there
-        and not is_address_elsewhere(list, node)
+    local has_own_network = has_served_there and node.owns_group and not list.host.has_reached_address()
+    local is_in_doubt = node.running == nil or has_own_network
+    local checks_address = is_in_doubt and has_served_there and not is_address_elsewhere(list, node)
     if p.via == "floating" or checks_address then
         return floating_ip.in_use[1].ip
     end

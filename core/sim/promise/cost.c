@@ -82,6 +82,9 @@ static enum promise_cause find_cause(const struct promise *p, enum promise_cause
     if (!p->possible.holds) {
         return PROMISE_CAUSES;
     }
+    if (!p->down.holds) {
+        return PROMISE_UNWATCHED;
+    }
     if (wait == PROMISE_LONG_START || wait == PROMISE_REPAIRED_STANDBY) {
         return wait;
     }
@@ -90,9 +93,6 @@ static enum promise_cause find_cause(const struct promise *p, enum promise_cause
     }
     if (wait != PROMISE_CAUSES) {
         return wait;
-    }
-    if (!p->down.holds) {
-        return PROMISE_UNWATCHED;
     }
     return is_new && !has_lasted(p, p->down, p->notice_ms) ? PROMISE_DETECTION : PROMISE_RETRY;
 }
