@@ -28,6 +28,7 @@ struct promise_node {
     struct period job;       /* a resource is starting or stopping */
     struct period rejects;   /* a firewall rejects Baton's login */
     struct period flaky;     /* its link to the controller loses or delays packets */
+    int64_t lost_start_ms;   /* when Baton gave up a start during which the node was frozen */
     int64_t answered_ms;     /* when it was last reachable for long enough to answer */
     struct period faulty;    /* it has a defect, or a probe that could reach it has failed */
     struct period healthy;   /* it could take over as it is */

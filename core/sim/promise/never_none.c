@@ -237,7 +237,7 @@ static void check_long_start(struct promise *p)
     const struct promise_step *step = &p->status.step;
     int untried = find_untried(p);
 
-    if (step->id == 0 || step->kind != GROUP_STEP_START ||
+    if (step->id == 0 || step->kind != GROUP_STEP_START || !has_lasted(p, p->running, SLACK_MS) ||
         p->sim->now_ms - step->began_ms <= p->start_ms + SLACK_MS) {
         return;
     }

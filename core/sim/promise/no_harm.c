@@ -103,8 +103,9 @@ static enum promise_cause find_price(const struct promise *p, const struct promi
     int64_t decided_ms = p->status.move.began_ms;
     bool has_not_answered =
         step->kind == GROUP_STEP_FENCE && has_occurred(n->frozen, p->sim->now_ms - ANSWER_MS);
+    bool has_lost_start = n->lost_start_ms > 0 && n->lost_start_ms >= decided_ms - LAST_CHECK_MS;
 
-    if (has_not_answered || has_occurred(n->faulty, decided_ms - LAST_CHECK_MS) ||
+    if (has_not_answered || has_lost_start || has_occurred(n->faulty, decided_ms - LAST_CHECK_MS) ||
         has_occurred(n->overdue, decided_ms - FIRST_STATUS_MS)) {
         return PROMISE_ENDED_FAULT;
     }

@@ -492,7 +492,7 @@ static void end_move(struct promise *p, const struct promise_move *move)
     }
 }
 
-/* Notes a start that has run into its timeout. */
+/* Notes a start that has run into its timeout, or whose command was lost on a frozen server. */
 static void end_step(struct promise *p, const struct promise_step *step)
 {
     int64_t took_ms = p->sim->now_ms - step->began_ms;
@@ -500,6 +500,10 @@ static void end_step(struct promise *p, const struct promise_step *step)
     if (step->kind == GROUP_STEP_START && p->doubled_ms < GROUP_DAY_MS &&
         took_ms >= get_start_timeout_ms(p, step->action) - MARGIN_MS) {
         p->doubled_ms = 2 * sim_max_ms(p->doubled_ms, took_ms);
+    }
+    if (step->kind == GROUP_STEP_START &&
+        has_occurred(p->node[step->node].frozen, step->began_ms)) {
+        p->node[step->node].lost_start_ms = p->sim->now_ms;
     }
 }
 
