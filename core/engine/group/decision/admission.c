@@ -155,8 +155,8 @@ int64_t group_earliest_move_ms(const struct group *group)
 }
 
 /* Delays a move off a serving node after frequent failovers. A node whose service probes or
- * requirements fail is left at once, unless the target has just failed too: a probe may be
- * wrong. */
+ * requirements fail is left at once, unless the target has just failed too and is no better server:
+ * a probe may be wrong. */
 static enum baton_err check_move_rate(const struct group *g, int to, struct baton_error *error)
 {
     int64_t until_ms = group_earliest_move_ms(g);
@@ -166,7 +166,8 @@ static enum baton_err check_move_rate(const struct group *g, int to, struct bato
     }
     if (!standing_is_working(g, g->owner)) {
         if (g->node[g->owner].failures.proven || !g->node[to].failures.given_up ||
-            serving_judge_health(g, to) == GROUP_YES) {
+            serving_judge_health(g, to) == GROUP_YES ||
+            serving_compare_servers(g, g->owner, to) >= 0) {
             return BATON_OK;
         }
         if (until_ms > g->moved_ms + GROUP_NO_BETTER_MS) {
