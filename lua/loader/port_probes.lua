@@ -153,6 +153,13 @@ local function make_local(r, set)
         timeout = set.check_timeout, rise = 1 }
 end
 
+local function connects_to_node(p)
+    if type(p) ~= "table" or p.host or p.via then
+        return false
+    end
+    return p.port ~= nil or p.url ~= nil
+end
+
 --- Directs the probes of a resource to the address that its `listen` names. Raises an error for an invalid value.
 ---@param probes table<string, Probe>  by name; modified in place
 ---@param name string  the name of the port's probe
@@ -169,7 +176,7 @@ function port_probes.apply_listen(probes, name, r, set)
         error(('%s: a page is requested by the controller, so remove either page or listen="local"'):format(r.name), 0)
     end
     for key, p in pairs(probes) do
-        local is_to_node = type(p) == "table" and (p.port or p.url) and not (p.host or p.via)
+        local is_to_node = connects_to_node(p)
         if is_to_node and r.listen == "floating" then
             probes[key] = probe[p.kind](tables.fill({ via = "floating", on = "active" }, p))
         elseif is_to_node then

@@ -58,8 +58,12 @@ end
 
 -- The changes that a policy has made to the probe of a `page` may give it the meaning of any other probe.
 local function is_site_probe(p)
-    local is_plain = not (p.method or p.expect or p.match or p.headers or p.secret) and p.verify == false
-    return p.site and is_plain and probe_kinds.is_root(p.url or p.path or "/")
+    local has_own_request = p.method or p.headers or p.secret
+    local has_own_verdict = p.expect or p.match or p.verify ~= false
+    if not p.site or has_own_request or has_own_verdict then
+        return false
+    end
+    return probe_kinds.is_root(p.url or p.path or "/")
 end
 
 local function build_http_request(p, node)

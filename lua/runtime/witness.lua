@@ -73,6 +73,15 @@ local function parse_site(url)
     return (host:gsub(":%d+$", ""):gsub("^www%.", ""))
 end
 
+local function is_good_status(status, request)
+    if status == RATE_LIMITED then
+        return true
+    elseif request.expect then
+        return status == request.expect
+    end
+    return status < 400
+end
+
 -- Requests the page of an HTTP probe from the node `from`, and judges its status as core/live/probe/http.c does. Waits.
 -- Returns the result, and why the probe no longer fits a site.
 local function request_page(from, host, port, request)
@@ -91,7 +100,7 @@ local function request_page(from, host, port, request)
         url = target
     end
     status = tonumber(status)
-    if not status or status == RATE_LIMITED or status == request.expect or (status < 400 and not request.expect) then
+    if not status or is_good_status(status, request) then
         return result
     end
     local detail = ("HTTP status %d from %s"):format(status, url)
