@@ -56,5 +56,7 @@ require "an address in front of a proxy" talk "Which shape" proxy "ARP fence on"
     "Go ahead, and take over" y
 check "... which is started on both servers" runs server02
 check "... and at boot" lab_on server02 systemctl is-enabled records
+check "... and may not be moved by a second group" refuses "the group records already manages records.service" \
+    second --address none --take-over
 lab_power_off server01
 check "... and moves off a dead server automatically" wait_for 60 lab_is_active server02

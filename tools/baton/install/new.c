@@ -496,8 +496,9 @@ static void print_readiness(const struct wizard *wizard, const json_t *group)
     }
     new_summarize_fencing(wizard);
     fprintf(
-        wizard->out, "The web page is at https://127.0.0.1:7443; from your own computer, use ssh "
-                     "-L 7443:127.0.0.1:7443. To sign in: baton token add NAME --role operator\n");
+        wizard->out,
+        "The web page is at https://127.0.0.1:7443; from your own computer, use ssh "
+        "-L 7443:127.0.0.1:7443 CONTROLLER. To sign in: baton token add NAME --role operator\n");
 }
 
 static bool wait_until_ready(struct wizard *wizard, const struct args *args)

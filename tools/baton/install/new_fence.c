@@ -7,7 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define RECOMMENDATION "Recommended: turn it on. Without a fence, a dead server needs a person.\n"
+#define WITHOUT_FENCE  "Without a fence, a dead server needs a person.\n"
+#define RECOMMENDATION "Recommended: turn it on. " WITHOUT_FENCE
 
 /* The self-fencing watcher's scripts, embedded to test whether a server meets their
  * requirements. */
@@ -112,7 +113,7 @@ bool new_review_fencing(struct wizard *wizard, bool *offered)
             wizard, BATON_REFUSED, "self-fencing is not possible: %s. Leave out --fence self",
             obstacle);
     } else {
-        fprintf(wizard->out, "Self-fencing is not possible: %s.\n", obstacle);
+        fprintf(wizard->out, "Self-fencing is not possible: %s.\n" WITHOUT_FENCE, obstacle);
     }
     return true;
 }

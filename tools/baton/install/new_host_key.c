@@ -89,8 +89,8 @@ static bool fetch_host_key(
     }
     return new_fail(
         wizard, BATON_IO,
-        "no ssh server answers at %s port %d. Check the address, and start sshd there or name its "
-        "port with --ssh-port. On a Windows server run: Enable-PSRemoting -Force",
+        "no ssh server answers at %s port %d. Check the address, and that the server is on. Start "
+        "sshd there, or name its port with --ssh-port. On Windows, run: Enable-PSRemoting -Force",
         server->address, new_ssh_get_port(wizard));
 }
 

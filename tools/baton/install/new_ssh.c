@@ -333,6 +333,9 @@ static bool authenticate(
     for (int i = 0; !ok && i < PASSWORD_TRIES && may_ask_password(wizard); i++) {
         bool takes_password = output->takes_password;
 
+        if (i > 0 && output->account_refused) {
+            fprintf(wizard->out, "Refused. To use a key with a passphrase, just press Enter.\n");
+        }
         if (!output->account_refused || (takes_password && !replace_password(wizard, question))) {
             return false;
         }

@@ -31,14 +31,28 @@ bool new_is_in_mail_policy(const struct wizard *wizard, const struct new_unit *u
 
 /* ---- Units of other groups ---- */
 
-static bool group_manages_unit(const struct config_group *group, const char *unit)
+static bool has_element(
+    const struct site_element *list, int count, const char *attribute, const char *value)
 {
-    for (int i = 0; i < group->n_resources; i++) {
-        const char *name = site_element_attribute(&group->resource[i], "name");
+    for (int i = 0; i < count; i++) {
+        const char *given = site_element_attribute(&list[i], attribute);
 
-        if (name != NULL && strcmp(name, unit) == 0) {
+        if (given != NULL && strcmp(given, value) == 0) {
             return true;
         }
+    }
+    return false;
+}
+
+/* Proxies can share a required unit, but a group that moved it would stop it on the standbys. */
+static bool group_manages_unit(
+    const struct config_group *group, const char *unit, enum new_shape new_shape)
+{
+    bool is_required = has_element(group->requirement, group->n_requirements, "unit", unit);
+
+    if (has_element(group->resource, group->n_resources, "name", unit) ||
+        (is_required && new_shape != NEW_PROXY)) {
+        return true;
     }
     for (int i = 0; i < group->n_params; i++) {
         if (strcmp(group->param[i].value, unit) == 0) {
@@ -58,7 +72,7 @@ const char *new_find_unit_group(
         const struct config_group *group = &wizard->existing->group[i];
 
         for (int j = 0; j < group->n_nodes; j++) {
-            if (group_manages_unit(group, unit) &&
+            if (group_manages_unit(group, unit, wizard->shape) &&
                 new_server_has_ip(server, group->node[j].address)) {
                 return group->name;
             }
