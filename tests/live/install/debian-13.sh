@@ -32,9 +32,10 @@ check() { # TITLE COMMAND…
     fi
 }
 
-# The last line counts the tests that were skipped entirely. The list above it also has those that skipped a part.
+# The summary lists why tests were skipped, entirely or in part. Debian has no PowerShell, so that reason is allowed.
 has_run_all_tests() { # OUTPUT_FILE
-    tail -n 1 "$1" | grep -xE '[1-9][0-9]* passed, [0-9]+ failed' && ! grep '^Skipped' "$1"
+    tail -n 1 "$1" | grep -E '^[1-9][0-9]* passed, [0-9]+ failed' &&
+        ! sed -n '/^Skipped/,/^$/p' "$1" | grep '^ ' | grep -v '^  there is no PowerShell '
 }
 
 [ -d "$debian" ] || unshare --mount debootstrap --variant=minbase trixie "$debian" >"$work/log" 2>&1 ||
