@@ -9,18 +9,18 @@ local function describe(name, spec, keys)
     return { builtin = name, spec = spec or {} }
 end
 
---- Restarts the service on an unhealthy active node: from the first broken resource on, or else all but the addresses.
+--- Restarts the active node's failed resource and all later ones, or, if none has failed, all except the addresses.
 ---@param spec? { attempts?: integer, within?: Duration, deadline?: Duration, when?: function }
----   at most `attempts` restarts (default: 1) in `within` seconds (default: 600). deadline: seconds per start
----   (default: the resource's timeout). when: replaces the condition
+---   Baton restarts at most `attempts` times (default: 1) in `within` seconds (default: 600). `deadline` replaces the
+---   resource's start timeout. Baton restarts when the node is unhealthy, unless you give your own condition in `when`
 ---@return Remediation
 function remediation.restart(spec)
     return describe("restart", spec, "attempts, within, deadline, when, only_if")
 end
 
 --- Adds lost floating addresses again, for example after a network restart on the node.
----@param spec? { attempts?: integer, within?: Duration }  at most `attempts` failed attempts (default: 2) in `within`
----   seconds (600)
+---@param spec? { attempts?: integer, within?: Duration }  Baton gives up after `attempts` failures (default: 2) in
+---   `within` seconds (default: 600)
 ---@return Remediation
 function remediation.restore_addresses(spec)
     return describe("restore_addresses", spec, "attempts, within, only_if")
@@ -34,8 +34,8 @@ function remediation.mount_shares(spec)
 end
 
 --- Restarts the required services (the resources in `requires`) that have failed on a standby.
----@param spec? { attempts?: integer, within?: Duration }  at most `attempts` (default: one for each service) in
----   `within` seconds (60)
+---@param spec? { attempts?: integer, within?: Duration }  Baton restarts at most `attempts` times (default: once for
+---   each service) in `within` seconds (default: 60)
 ---@return Remediation
 function remediation.restart_standbys(spec)
     return describe("restart_standbys", spec, "attempts, within, only_if")

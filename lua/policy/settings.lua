@@ -15,26 +15,26 @@ local setting_values = require "setting_values"
 local settings = {}
 
 --- Declares settings, or changes the defaults of those that the base policy has. Raises an error for an invalid <set>.
----@param rules table<string, any>  by setting: a default value, which also sets the type, or a rule from this module
+---@param rules table<string, any>  by setting: a default value, which also sets the type, or a definition from below
 function settings.declare(rules)
     setting_values.declare(rules)
 end
 
---- Returns a rule for a setting that is one of several strings.
+--- Defines a setting whose value is one of several strings.
 ---@param words string[]  the allowed values; the first is the default
 ---@return table rule
 function settings.choice(words)
     return { words = words, default = words[1] }
 end
 
---- Returns a rule for a setting whose default is nil.
+--- Defines a setting whose default is nil.
 ---@param kind "string"|"number"|"boolean"|"duration"
 ---@return table rule
 function settings.optional(kind)
     return { kind = kind }
 end
 
---- Returns a rule for a number within bounds.
+--- Defines a setting that is a number from `least` to `most`.
 ---@param default? number  nil: the setting is optional
 ---@param least number  the minimum
 ---@param most? number  the maximum (default: none)
@@ -43,7 +43,7 @@ function settings.number(default, least, most)
     return { kind = "number", default = default, least = least, most = most }
 end
 
---- Returns a rule for a duration, which the policy reads in seconds.
+--- Defines a setting that is a duration, which the policy reads in seconds.
 ---@param default? Duration  nil: the setting is optional
 ---@param least? Duration  the minimum (default: 0)
 ---@return table rule
@@ -55,7 +55,7 @@ function settings.duration(default, least)
     return rule
 end
 
---- Returns a rule for a duration that is counted in another unit than seconds: by the policy, and as a bare number.
+--- Defines a duration that is counted in another unit than seconds: by the policy, and as a bare number.
 ---@param unit "m"|"h"|"d"
 ---@param default number
 ---@return table rule
@@ -64,7 +64,7 @@ function settings.duration_in(unit, default)
     return { kind = "duration", unit = unit, default = default, least = 0 }
 end
 
---- Returns a rule for an integer within bounds, such as a count or a port.
+--- Defines a setting that is an integer from `least` to `most`.
 ---@param default? integer  nil: the setting is optional
 ---@param least integer  the minimum
 ---@param most? integer  the maximum (default: none)
@@ -75,14 +75,14 @@ function settings.integer(default, least, most)
     return rule
 end
 
---- Returns a rule for an absolute Linux or Windows path.
+--- Defines a setting that is an absolute Linux or Windows path.
 ---@param default? string  nil: the setting is optional
 ---@return table rule
 function settings.path(default)
     return { kind = "string", path = true, default = default }
 end
 
---- Returns a rule for comma-separated absolute paths. The setting's value is a list, by default empty.
+--- Defines a setting with comma-separated absolute paths. The setting's value is a list, by default empty.
 ---@return table rule
 function settings.paths()
     return { kind = "string", paths = true }

@@ -412,8 +412,8 @@ end
 
 local api_clients = {} -- by the settings, so that all probes share one login
 
---- Returns the API probes of the active node: `api` (SmarterMail's services run) and `spool` (it does not grow),
---- which only warns. They are unknown if the API does not answer.
+--- Returns two probes of the active node: `api` fails if one of SmarterMail's services is down, and `spool` warns if
+--- the mail queue grows. They are unknown if the API does not answer.
 ---@param set table  the settings
 ---@return table<string, Probe> probes  empty if api_url, api_user or api_secret is not set
 function smartermail.api_probes(set)

@@ -16,18 +16,16 @@
 
 --- The status of one probe on one node, such as `node.smtp`.
 ---@class Observed
----@field ok boolean       the probe passes, or is `resting`
+---@field ok boolean       true if the probe passes, or does not apply to this node
 ---@field failed boolean   the probe ran and failed
----@field unknown boolean  the probe could not run, or has too few results yet. If only such probes make the function
----   `health` return false, `node.healthy` becomes nil, unless `health` has read this field
----@field resting boolean  the probe's option `on` excludes this node
+---@field unknown boolean  the probe could not run, or has too few results yet
+---@field resting boolean  the probe does not run on this node, because of its option `on`
 ---@field status "ok"|"failed"|"unknown"|"resting"
----@field last "ok"|"failed"|"unknown"  the latest single result, regardless of `rise` and `fall`
----@field run integer      how many results in a row equal `last`
----@field latency number   seconds that the latest run took
----@field value number     the last measured value. A clock probe stores the offset in seconds. An smtp or http probe
----   stores the server's error code, or 0. An exec or share probe stores any exit code above 1. A custom probe's value
----   starts as NaN
+---@field last "ok"|"failed"|"unknown"  the latest result, even if `status` has not changed yet
+---@field run integer      how many times in a row the probe has had its latest result
+---@field latency number   seconds that the latest probe took
+---@field value number     the last measurement. A clock probe stores the offset in seconds. An smtp or http probe
+---   stores the server's error code, or 0. An exec or share probe stores its exit code, if above 1
 ---@field value_for number seconds since `value` was measured (math.huge if never)
 ---@field detail string    a description of the latest result
 ---@field since_for number seconds since `status` last changed
@@ -37,7 +35,7 @@
 ---@class Node
 ---@field name string
 ---@field address string
----@field priority integer   unlike in keepalived, the lowest number is preferred
+---@field priority integer   unlike in keepalived, the node with the lowest number is preferred
 ---@field attributes table<string, string>  the node's <attribute name= value=/> elements, by name
 ---@field transport "local"|"ssh"|"winrm"|"ssh-powershell"  the last two are for Windows
 ---@field is_controller boolean  the group's only controller runs on this node
@@ -54,12 +52,12 @@
 ---@field owns_group boolean true for the active node
 ---@field running boolean?   whether Baton's last check found any resource running here (nil if unknown)
 ---@field status_why string  the detail of the last status check
----@field silent boolean?  true if the controller gets no answer from the server's ssh or WinRM, nor from any service
----   that Baton manages there (nil if undecided)
----@field shutting_down boolean  the node has stopped the resources by itself, for a shutdown or reboot
----@field witnessed_for number?  seconds since the active node stopped answering the controller. Set only while another
----   node still reaches the service
----@field clear boolean      true from a confirmed stop or fence of this node until anything starts there again
+---@field silent boolean?  true if ssh, WinRM and all managed services there fail to answer Baton (nil if unknown)
+---@field shutting_down boolean  the node is shutting down or rebooting, and has stopped its resources
+---@field witnessed_for number?  seconds since the active node stopped answering the controller, if another node still
+---   reaches the service; otherwise nil
+---@field clear boolean      true if Baton has confirmed that the service is stopped here, or has fenced this node.
+---   Starting any resource here makes it false
 ---@field requested_move "failover"|"failback"|nil  an external alarm, or its all-clear, requests a move to this node
 ---@field request_reason string  the source and text of the alarm in `requested_move`
 ---@field probes string[]    names of the policy's probes
@@ -91,25 +89,25 @@ function Node:condition_of(name) end
 ---@field hosts table<string, string>       the address of each <host> of a <fence>, by name
 ---@field where string                      "FILE:LINE", for error messages
 
---- The global `group`. While a policy loads, only the fields from the configuration are available.
+--- The global variable `group`. While your policy file is loading, only the fields from `baton.xml` are available.
 ---@class Group
 ---@field name string
 ---@field nodes Node[]        in order of preference
----@field active_node Node?  the node that owns the group, or nil
+---@field active_node Node?  the active node, or nil
 ---@field last_active Node?  the node that is or last was active
 ---@field down_for number?   seconds since the service went down (nil while it is up)
----@field epoch integer  grows whenever Baton makes a node active
+---@field epoch integer  a counter that grows whenever Baton makes a node active
 ---@field paused boolean
 ---@field stopped boolean  true after `baton stop`; the field `paused` is then false
----@field moves number[]  seconds since each of the last 32 unplanned moves. Restarting batond drops moves over a day
----   old
----@field planned_moves number[]  seconds since each of the last 32 planned moves, including failbacks, oldest first
----@field kept table<string, number|boolean|string>  up to 32 values that the policy's functions may set. The values
----   survive a reload, a restart and a change of controller. A string has at most 100 bytes
+---@field moves number[]  the ages, in seconds, of the last 32 unplanned moves. When batond restarts, it forgets moves
+---   older than a day
+---@field planned_moves number[]  the ages, in seconds, of the last 32 planned moves and failbacks, oldest first
+---@field kept table<string, number|boolean|string>  your policy can store up to 32 values here, which survive reloads
+---   and restarts. A string may have up to 100 bytes
 ---@field floating string?    the first floating address, such as "10.9.0.100/24"
 ---@field interface string?   the first floating address's network interface
 ---@field addresses Address[]  all floating addresses
----@field share string?       the share's path on the nodes
+---@field share string?       the path of the shared storage on the nodes
 ---@field gateway string?     the address that the controller pings to test its own network
 ---@field resources Element[] the children of <resources>, in start order
 ---@field requires Element[]  the <require> elements
@@ -127,40 +125,44 @@ param = {}
 
 -- ---- The policy ------------------------------------------------------------------------
 
+--- A result of false becomes nil if only unknown probes caused it, unless the function has read their field `unknown`.
 ---@alias Health fun(node: Node): boolean?, string?
 --- Returns a result and a detail. A third value of true means that the node is unreachable, which ends an action.
 ---@alias StatusCheck fun(node: Node): boolean|Result|nil, string?, boolean?
 ---@alias Guard fun(node: Node, group: Group): boolean, string?, number?
 
---- An automatic move, in the policy key `transitions`.
+--- A rule for an automatic move, in the policy's table `transitions`.
 ---@class Transition
 ---@field from "Standby"|"Degraded"|"Active"  the present state of the node that takes over. A "Degraded" node takes
----   over only while the service is down. To move a healthy service away, write from = "Active", to = "Standby"
----@field to "FailingOver"|"FailingBack"|"Standby"  the node's next state. Hooks can't veto an automatic failover
----@field when? Guard  the condition, a function(node, group). It returns three values: whether to move, a reason, and
----   the seconds until its next call
+---   over only while the service is down. To move a healthy service, write `from = "Active", to = "Standby"`
+---@field to "FailingOver"|"FailingBack"|"Standby"  the node's next state
+---@field when? Guard  a function(node, group) that returns whether to move, and why. It may also return the seconds
+---   after which Baton should call it again
 ---@field only_if? Guard|table<string|integer, Guard|false>  an extra condition, added to the inherited ones
----@field name? string  the name, if `transitions` is a list (default: as in default.lua for these `from` and `to`)
+---@field name? string  names the rule, if you write `transitions` as a list (default: the name of default.lua's rule
+---   with the same `from` and `to`)
 
 --- A repair that Baton tries before moving the service.
 ---@class Remediation
----@field name? string           the name in the history (default: the repair's table key, or the name of `run`)
+---@field name? string           the name in `baton history` (default: the repair's key, or the name of its function)
 ---@field when? fun(node: Node): boolean, string?  a function(node) that returns whether to repair, and why (default:
----   repair an unhealthy node)
+---   repair if the node is unhealthy)
 ---@field only_if? Guard|table<string|integer, Guard|false>  an extra condition, added to the inherited ones
----@field run? "restart"|Action|fun(node: Node): boolean?, string?  a function(node) that repairs, and may wait. It
----   reports a failure by returning false or a failed `Result`. The string "restart" selects `remediation.restart`
----@field deadline? Duration       the timeout of one attempt (default: 10). With `run = "restart"`, the timeout applies
+---@field run? "restart"|Action|fun(node: Node): boolean?, string?  a function(node) that does the repair, and may run
+---   commands. If the repair fails, return false or a failed `Result`. For the built-in restart, write
+---   `run = "restart"`
+---@field deadline? Duration  the timeout of one attempt (default: 10 s). With `run = "restart"`, the timeout applies
 ---   to each resource's start (default: the resource's timeout)
----@field requirement? boolean  repair even while something in `requires` fails. Such a repair must not start a resource
----@field attempts? integer      maximum attempts per period `within`; then a failover may follow (default: 2)
----@field within? Duration         the period for `attempts` (default: 60)
+---@field requirement? boolean  if true, the repair runs even while a probe or service in the policy's `requires` fails.
+---   Such a repair must not start a resource
+---@field attempts? integer  how many times Baton tries the repair before it fails over (default: 2)
+---@field within? Duration  Baton counts only the attempts of the last `within` seconds (default: 60)
 ---@field on? "active"|"any"     "any" repairs the standbys too (default: "active")
 
---- The keys of `policy`. Named items merge with the base policy's. To remove an inherited item, set it to `false`.
+--- The keys of `policy`.
 ---@class PolicySpec
 ---@field extends? string|false  the base policy: a shipped one, a file beside yours, or false (default: "default")
----@field resources? (Resource|Resource[])[]  resources to add, or further options for those in <resources>
+---@field resources? (Resource|Resource[])[]  more resources, or more options for the resources in `baton.xml`
 ---@field requires? table<string, Probe|Resource|false>  probes and services that must work before a node may take over
 ---@field probes? table<string, Probe|false>  the probes of each node. A probe's name must not be a field of `Node`
 ---@field health? Health                a function(node) that returns whether the node may serve (nil: unknown), and why
@@ -173,11 +175,11 @@ param = {}
 ---@field migrate? Step[]               the steps of `baton migrate`, which converts an existing installation
 ---@field clean? Step[]                 the steps of `baton migrate --clean`, which removes what a migration moved aside
 
---- The reusable parts of a policy, as in `default.transitions`.
+--- The parts of another policy that you can reuse, such as `default.transitions`.
 ---@class Policy
 ---@field health Health
----@field transitions Transition[]   a list; its items are also available as `failover`, `last_resort` and `failback`
----@field remediation Remediation[]  a list; its items are also available by name, such as `restart`
+---@field transitions Transition[]   the list of moves; you can also pick one by name, such as `failover`
+---@field remediation Remediation[]  the list of repairs; you can also pick one by name, such as `restart`
 
 --- Merges a policy with the one it extends. Raises an error with file and line for an unknown key or a wrong type.
 ---@param spec PolicySpec
@@ -192,27 +194,27 @@ function policy(spec) end
 ---@class ProbeOptions
 ---@field every? Duration    the interval in seconds (default: 2)
 ---@field timeout? Duration  seconds (default: 1; for exec and custom 10)
----@field warn_only? boolean  Baton reports a failure, but the default `health` function ignores it (default: false). To
----   run a hook on failure, use a `check` instead, which raises the event `unready`
----@field response_timeout? Duration seconds to wait for a response once connected (default: 30). One such timeout fails
----   the probe, regardless of `fall`. This key applies to smtp, imap, pop3, http, and tcp with `expect`
+---@field warn_only? boolean  Baton reports a failure, but the default `health` function ignores it (default: false)
+---@field response_timeout? Duration seconds to wait for a response once connected (default: 30). The first such timeout
+---   already makes the status `failed`. This key applies to smtp, imap, pop3, http, and tcp with `expect`
 ---@field fall? integer    how many `failed` or `unknown` results in a row change the status (default: 3)
 ---@field rise? integer    how many successes in a row make the status `ok` (default: 2)
----@field start_period? Duration  after the service starts, a probe in `probes` has this many seconds to pass (default
----   for a probe of the service: 60, or twice the interval if that is longer)
+---@field start_period? Duration  after starting the service, Baton waits this long for a probe in the table `probes` to
+---   pass. For a probe of the service, the default is 60 seconds, or twice `every` if that is longer
 ---@field on? "all"|"active"|"others"  the nodes to probe (default: "all"; for a resource's probe, "active")
----@field via? "node"|"floating"  "floating" probes the first floating address, not the node's own (default: "node")
+---@field via? "node"|"floating"  probe the node's own address, or the first floating address (default: "node")
 
 probe = {}
 
 --- The keys of `probe.tcp`.
 ---@class TcpProbe : ProbeOptions
 ---@field port integer    the TCP port
----@field send? string    bytes to send first. The server must respond; without `expect`, any response passes
+---@field send? string    bytes to send after connecting. The probe then fails unless the server responds
 ---@field expect? string  the required prefix of the server's first line
 ---@field host? string    the host to probe (default: the node's address)
----@field tripwire? boolean  as for `probe.smtp`
----@field quiet_every? Duration  as for `probe.smtp`
+---@field tripwire? boolean  stay connected to the active node, to notice a crash at once (default: false)
+---@field quiet_every? Duration  a longer interval, so that the service logs fewer probes (default: 0, off). Baton uses
+---   it while nothing fails on the probed node or the active node
 
 --- Returns a probe that opens a TCP connection.
 ---@param spec TcpProbe
@@ -231,10 +233,9 @@ function probe.ssh(spec) end
 ---@field timeout? Duration  seconds; must exceed the round-trip time (default: half of `every`)
 ---@field host? string     the IP address to ping (default: the node's address)
 
---- Returns a probe that pings a node. If the active node fails this probe, Baton fences the node. If every fence fails,
---- Baton tries to stop the service instead. A missed ping counts as `unknown`, not `failed`, if the node has never
---- answered a ping, or if it still answers a TCP probe. For a virtual server, set `every` to 0.5 or more, because a
---- migration or snapshot may freeze the server for over 0.3 s.
+--- Returns a probe that pings a node. If the active node fails this probe, Baton fences the node. But a lost ping is no
+--- failure if the node still answers a TCP probe, or has never answered a ping. For a virtual server, set `every` to
+--- 0.5 or more, because a migration or snapshot may freeze the server for over 0.3 s.
 ---@param spec PingProbe
 ---@return Probe
 function probe.ping(spec) end
@@ -247,12 +248,11 @@ function probe.ping(spec) end
 ---@field ca_file? string   a file of CA certificates (default: the system's)
 ---@field host? string      the host to probe (default: the node's address)
 ---@field tripwire? boolean  stay connected to the active node, to notice a crash at once (default: false)
----@field quiet_every? Duration  a longer probe interval, which keeps the service's log short. Baton uses this interval
----   while all probes and resources work on the probed node and the active node (default: 0, off)
----@field recipient? string  SMTP only: the address for RCPT TO. The domain defaults to the probed host's address
+---@field quiet_every? Duration  a longer interval, so that the service logs fewer probes (default: 0, off). Baton uses
+---   it while nothing fails on the probed node or the active node
+---@field recipient? string  SMTP only: the address for RCPT TO (default domain: the probed host's address)
 
---- Returns a probe that reads the SMTP banner and sends EHLO. Without TLS, the probe also checks that the server has
---- room for mail. No mail is sent.
+--- Returns a probe that reads the SMTP banner and sends EHLO. No mail is sent.
 ---@param spec MailProbe
 ---@return Probe
 function probe.smtp(spec) end
@@ -272,7 +272,7 @@ function probe.pop3(spec) end
 ---@field path? string     the URL path (default: "/")
 ---@field port? integer    the TCP port (default: the scheme's standard port)
 ---@field scheme? "http"|"https"  the URL scheme (default: "http")
----@field url? string      a full URL instead of `path`, `port` and `scheme`. Baton still connects to the node
+---@field url? string  a full URL instead of `path`, `port` and `scheme`. Baton connects to the node, not the URL's host
 ---@field host? string     the host to probe (default: the node's address)
 ---@field method? string   the HTTP method (default: "GET")
 ---@field expect? integer  the expected HTTP status (default: any below 400)
@@ -280,9 +280,9 @@ function probe.pop3(spec) end
 ---@field verify? boolean  verify the server's certificate (default: true)
 ---@field ca_file? string  a file of CA certificates (default: the system's)
 ---@field headers? table<string, string>
----@field secret? string   the secret to send as a bearer token
----@field site? boolean    follow redirects within the site, and treat a 4xx status as a warning (default: false). You
----   must then set `verify = false`, and omit `method`, `expect`, `match`, `headers` and `secret`
+---@field secret? string   the name of a <secret> to send as a bearer token
+---@field site? boolean  follow redirects within the site, and only warn of a 4xx status (default: false). It works only
+---   for the path "/", with `verify = false`, and without `method`, `expect`, `match`, `headers` and `secret`
 
 --- Returns a probe that sends an HTTP request, and checks the status and the body.
 ---@param spec HttpProbe
@@ -292,17 +292,19 @@ function probe.http(spec) end
 --- The keys of `probe.exec`.
 ---@class ExecProbe : ProbeOptions
 ---@field command string|string[]|fun(node: Node): string|string[]  a shell command line, or a list with a program and
----   its arguments. A function(node) may return either form
+---   its arguments. You may also give a function(node) that returns the command
 ---@field where? "node"|"controller"  where the command runs (default: "node")
 ---@field input? string    the command's standard input
 ---@field env? table<string, string>      environment variables
 ---@field secrets? table<string, string>  environment variables set from named secrets, which are masked in output
----@field query? string     tells the simulator what the command tests, such as "service:postfix.running".
----   "service:postfix.works" also detects a hung service. Without `query`, the scenario sets the command's output
----@field per_server? boolean  run the command once per server, for all groups with this probe (default: false)
+---@field query? string     tells the simulator what the command tests, such as "service:postfix.running". With
+---   "service:postfix.works", the simulated command also fails if the service hangs
+---@field per_server? boolean  if several groups run this probe or check on a server at the same time, run the command
+---   only once (default: false)
 
---- Returns a probe that runs a command. Exit code 0 gives `ok`. An ssh error, a timeout, or exit code 126 or 127 (can't
---- run) gives `unknown`. Other codes give `failed`. To make a hang fail, write `timeout 3 COMMAND`.
+--- Returns a probe that runs a command. The result is `ok` for exit code 0. It is `unknown` after an ssh error, a
+--- timeout, or exit code 126 or 127 (can't run). Otherwise it is `failed`. If a hanging command should count as
+--- `failed`, write `timeout 3 COMMAND`.
 ---@param spec ExecProbe
 ---@return Probe
 function probe.exec(spec) end
@@ -312,7 +314,7 @@ function probe.exec(spec) end
 ---@field address? string    such as "10.9.0.100/24" (default: all floating addresses of the group)
 ---@field interface? string  the network interface on the node (default: the group's)
 
---- Returns a probe that checks that the node has the floating addresses. An unreachable node gives `unknown`.
+--- Returns a probe that checks that the node has the floating addresses.
 ---@param spec? AddressProbe
 ---@return Probe
 function probe.address(spec) end
@@ -322,14 +324,14 @@ function probe.address(spec) end
 ---@field path? string      the directory to test (default: the group's share)
 ---@field mounted? boolean  the directory must be a mount point (default: true)
 
---- Returns a probe that checks that the share is mounted and writable. With the setting `sudo`, Baton writes as root.
+--- Returns a probe that checks that the share is mounted and writable.
 ---@param spec? ShareProbe
 ---@return Probe
 function probe.share(spec) end
 
 --- The keys of `probe.clock`.
 ---@class ClockProbe : ProbeOptions
----@field max_skew? Duration  the largest allowed clock offset (default: 2)
+---@field max_skew? Duration  the largest allowed clock offset (default: 2 s)
 
 --- Returns a probe that compares the node's clock with those of the controller and another node.
 ---@param spec? ClockProbe
@@ -338,10 +340,9 @@ function probe.clock(spec) end
 
 --- The keys of `probe.custom`.
 ---@class CustomProbe : ProbeOptions
----@field run fun(node: Node): boolean|Result|nil, string?, number?  a function(node), which may wait. It returns a
----   `Result`, or three values: whether the probe passed (nil if unknown), a description, and a measured value
----@field pure? boolean  true: `run` changes no outside variable, so `health` and the guards need not be evaluated again
----   after each run (default: false)
+---@field run fun(node: Node): boolean|Result|nil, string?, number?  a function(node) that may run commands. It returns
+---   a `Result`, or three values: whether the probe passed (nil if unknown), a description, and a measurement
+---@field pure? boolean  `run` changes no outside variable, so `health` and the guards need no rerun (default: false)
 
 --- Returns a probe that calls a Lua function.
 ---@param spec CustomProbe
@@ -372,12 +373,12 @@ function probe.gateway(spec) end
 ---@return Probe
 function probe.carrier(spec) end
 
---- Returns a probe that checks the controller's own network. While this probe fails, no move begins.
+--- Returns a probe that checks the controller's own network. While this probe fails, Baton begins no move.
 ---@param spec ProbeOptions
 ---@return Probe
 function probe.uplink(spec) end
 
---- Returns a probe that pings the active node. The group must have a fence, and a gateway or ping host.
+--- Returns a probe that pings the active node. The probe needs a fence, and also a <gateway> or ping host.
 ---@param spec ProbeOptions
 ---@return Probe
 function probe.heartbeat(spec) end
@@ -387,13 +388,13 @@ function probe.heartbeat(spec) end
 ---@return Probe
 function probe.announce(spec) end
 
---- Returns a probe that fails if another machine uses the address of an NLB cluster. The probe also connects to `port`
---- at each floating address after the first.
+--- Returns a probe that fails if another machine uses the address of a Windows NLB cluster. If the group has further
+--- floating addresses, the probe connects to `port` at each.
 ---@param spec ProbeOptions|{ port?: integer }
 ---@return Probe
 function probe.neighbour(spec) end
 
---- Returns a probe that checks the service's port at the floating address.
+--- Returns a probe that connects to the service at the floating address, as clients do.
 ---@param spec ProbeOptions
 ---@return Probe
 function probe.clients(spec) end
@@ -403,7 +404,7 @@ function probe.clients(spec) end
 ---@field on? "all"|"active"|"others"  the nodes to which the probe applies (default: "all")
 
 --- Returns a probe whose status a monitoring system sets with `baton alert` or the API. The status is `unknown` at
---- first, `failed` after "down", and `ok` after "clear". An alarm that names no node applies to the active node.
+--- first, `failed` after an alarm ("down"), and `ok` after an all-clear ("clear").
 ---@param spec AlertProbe
 ---@return Probe
 function probe.alert(spec) end
@@ -412,26 +413,26 @@ function probe.alert(spec) end
 
 ---@class Action
 
---- The keys of `action`. An action succeeds if `run` returns nothing or true. The optional function `status` must also
---- return true before the deadline. The action fails if `run` raises an error, or returns false and a reason. If the
---- node is unreachable, `run` should return nil and a reason. If `status` already returns true, Baton skips `run`.
+--- The keys of `action`. The function `run` reports success by returning nothing or true. To report a failure, it
+--- raises an error, or returns false and a reason. If the node is unreachable, `run` should return nil and a reason.
 ---@class ActionSpec
----@field name string         the name in the history
----@field run? fun(node: Node): boolean|Result|nil, string?  carries out the action on a node
----@field status? StatusCheck  returns whether the action has reached its goal
+---@field name string         the name in `baton history`
+---@field run? fun(node: Node): boolean|Result|nil, string?  a function(node) that does the work
+---@field status? StatusCheck  a function that returns whether the action has reached its goal. If the goal is already
+---   reached, Baton skips `run`. Otherwise the action fails unless `status` returns true before the deadline
 ---@field is_off? StatusCheck  for a fence: a read-only test of whether the node is off (default: `status`)
 ---@field effect? string      tells the simulator what the action does, as in `ExecRequest`
----@field deadline? Duration    the timeout of one attempt (default: 10)
+---@field deadline? Duration    the timeout of one attempt (default: 10 s)
 ---@field attempts? integer   the maximum number of attempts (default: 1)
 ---@field retry? Duration       seconds between attempts (default: 1)
----@field powers_off? boolean  true if this fence switches the server off, and so fences all its groups
+---@field powers_off? boolean  true if this fence switches the server off, which stops all groups on that server
 
---- Creates an action, for use as a fence or a remediation.
+--- Creates an action: your own code for a fence or a repair.
 ---@param spec ActionSpec
 ---@return Action
 function action(spec) end
 
---- Returns an action that runs the programs in hooks/EVENT.d on the controller, with variables that describe the node.
+--- Returns an action that runs the programs in hooks/EVENT.d on the controller. Variables describe the node.
 ---@param event string
 ---@return Action
 function hook(event) end
@@ -440,20 +441,21 @@ function hook(event) end
 
 ---@class Check
 
---- The keys of `check`. A check must have no side effects. A failed check never causes or delays a failover. Checks in
---- the policy key `cluster` are columns of `baton status --servers`.
+--- The keys of `check`. A check must have no side effects. A failed check never causes or delays a failover. A check in
+--- the policy's list `cluster` becomes a column of `baton status --servers`.
 ---@class CheckSpec
 ---@field name string
----@field title? string    the condition as a statement, such as "the clocks are in step" (default: the name)
+---@field title? string    what the check confirms, such as "the clocks are in step" (default: the name)
 ---@field run fun(node?: Node): boolean|Result|"skipped"|nil, string?, string?  returns whether the check passed (nil if
----   unknown), a description, and advice. The function may wait. If it returns "skipped", Baton shows "not checked"
+---   unknown), a description, and advice. It may run commands. If it returns "skipped", Baton shows "not checked"
 ---@field advice? string   the default advice for a failed check
 ---@field on? "each"|"group"  run the check for each node, or once for the group (default: "each")
 ---@field timeout? Duration  seconds (default: 30)
----@field per_server? boolean  if true, a pass on a server counts for all groups with the same login and fences
+---@field per_server? boolean  if true, Baton runs the check once on each server. Other groups with the same
+---   ssh or WinRM account and the same `<fence>` elements reuse a passed result
 ---@field preflight_only? boolean  batond does not repeat the check for the standby's readiness
 
---- Creates a check, for the policy keys `checks` and `cluster`.
+--- Creates a check of whether a failover would work, for the policy's table `checks` or `cluster`.
 ---@param spec CheckSpec
 ---@return Check
 function check(spec) end
@@ -477,8 +479,7 @@ function check(spec) end
 ---@field run? fun(node?: Node, memo?: string): boolean|Result|nil, string?, string?  returns success, a detail, and a
 ---   memo for `undo`. The argument `memo` is from an earlier run that did not finish, or was not undone
 ---@field undo? fun(node?: Node, memo?: string): boolean|Result|nil, string?, "stays"?  "stays": the undo is put off
----@field instructions? string  instructions for a manual step, which has no `run`. `status` verifies the step when the
----   operator reports it done
+---@field instructions? string  for a manual step, without `run`. Once the operator confirms, `status` verifies it
 ---@field question? boolean `instructions` is a question to confirm, and `status` only returns whether it can be skipped
 ---@field deadline? Duration  timeout in seconds of `run` or `undo` (default: 60)
 ---@field after? string     the name of an earlier step that affects this step's `status`. If the earlier step would
@@ -572,8 +573,8 @@ function from_base64(text) end
 
 -- ---- Calls that wait ---------------------------------------------------------------------
 
---- The field `ok` is true if the request succeeded, and `failed` if the answer was negative. `unknown` is true after a
---- missing route, an ssh error, or a script's timeout.
+--- What a call such as `exec` or `http` returns. The field `ok` is true after a success, and `failed` after a negative
+--- answer. `unknown` is true if there was no network route, ssh failed, or a script timed out.
 ---@class Result
 ---@field ok boolean
 ---@field failed boolean
@@ -593,22 +594,22 @@ function from_base64(text) end
 ---@class ExecRequest
 ---@field command string|string[]  a line for the shell (on Windows: PowerShell), or a program and its arguments
 ---@field node? Node          where the command runs (default: the controller)
----@field host? string        run the command on this <host> of a <fence>, instead of on a node
+---@field host? string        for a fence: the name of one of its <host> elements; the command runs on that machine
 ---@field input? string       the command's standard input
 ---@field env? table<string, string>      environment variables
 ---@field secrets? table<string, string>  environment variables set from named secrets, which are masked in output
 ---@field timeout? Duration     seconds (default: 10)
 ---@field output_max? integer bytes to keep of each stream: on a node, the start of stdout and the end of stderr
----@field effect? string      tells the simulator what the command does, as RESOURCE.VERB, such as "address.add". The
----   verbs "stop", "down", "delete", "remove" and "off" stop the resource; all other verbs start the resource.
----   "service:postfix.stop" stops one service, and "service.stop" stops all services. To affect another machine, prefix
----   its name: `node.name .. ".service:postfix.stop"`
----@field query? string       tells the simulator what the command tests, written like `effect`:
----   "service:postfix.running". All verbs except "stopped", "down" and "gone" test for a running resource
+---@field effect? string  tells the simulator what the command does, as RESOURCE.VERB, such as "address.add". The verbs
+---   "stop", "down", "delete", "remove" and "off" stop the resource; all other verbs start it. "service:postfix.stop"
+---   stops Postfix, and "service.stop" stops all services. If the command affects another node, put that node's name
+---   first: "server02.service.stop"
+---@field query? string       as for `probe.exec`. The verbs "stopped", "down" and "gone" test that a resource is
+---   stopped; all others test that it runs
 ---@field summary? string     what a dry run shows instead of a long script, such as "systemctl stop db"
 ---@field fresh? boolean      log in again even if a connection is open (default: false)
----@field per_server? boolean  in a probe or check: run the command only once if several groups send it to one server
----   simultaneously (default: false)
+---@field per_server? boolean  if several groups run this probe or check on a server at the same time, run the command
+---   only once (default: false)
 ---@field max_age? Duration  with `per_server`: seconds for which another group's successful result will do (default: 0)
 ---@field urgent? boolean     the command gets a session on the node before probes do, like a step (default: false)
 ---@field share? boolean      on Windows: log in to the group's share first (default: false); `powershell.run` sets this
@@ -632,8 +633,8 @@ function exec(request) end
 ---@field connect_to? string  the host to connect to instead of the URL's
 ---@field verify? boolean     verify the server's certificate (default: true)
 ---@field ca_file? string
----@field secret? string      the secret to send as a bearer token
----@field body_secret? string the name of a secret. Its value, JSON-escaped, replaces each {{secret}} in the body
+---@field secret? string      the name of a <secret> to send as a bearer token
+---@field body_secret? string the name of a <secret>, whose JSON-escaped value replaces each {{secret}} in the body
 ---@field body_max? integer   bytes to keep of the response body
 ---@field timeout? Duration     seconds (default: 10)
 ---@field effect? string      as in `ExecRequest`
@@ -695,8 +696,7 @@ function mail(request) end
 ---@field label? string      the label of an added IPv4 address, such as "eth0:mail"
 ---@field timeout? Duration    seconds (default: 10)
 
---- Adds, removes, checks or announces a floating address on a node. batond does this itself if the transport is local;
---- otherwise it uses a long-running `ip` process on the node, so that a request takes one round trip. Waits.
+--- Adds, removes, checks or announces a floating address on a node. Waits.
 ---@param request AddressRequest
 ---@return Result
 function address(request) end
@@ -742,7 +742,7 @@ function wall() end
 ---@return table
 function local_time(seconds) end
 
---- Works like math.random, but is reproducible in simulations.
+--- Works like math.random, but a repeated simulation gets the same numbers.
 ---@param m? integer
 ---@param n? integer
 ---@return number
@@ -753,7 +753,7 @@ function random(m, n) end
 ---@param text? string
 function log(level, text) end
 
---- Raises an error unless the configuration has this <secret>. A policy never sees a secret's value.
+--- Raises an error if `baton.xml` has no <secret> of this name. A policy never sees a secret's value.
 ---@param name string
 ---@return string name  for the fields `secret` and `secrets` of requests and probes
 function secret(name) end
@@ -765,14 +765,14 @@ function secret(name) end
 ---@return Guard
 function service_down_for(s) end
 
---- Returns a guard that is true if, for `s` seconds, the active node has been unhealthy or no node has been active.
---- Shutting down, or failing to start the service, counts as unhealthy.
+--- Returns a guard that is true if, for `s` seconds, the active node has been unhealthy or no node has been active. A
+--- node also counts as unhealthy if it is shutting down or can't start the service.
 ---@param s Duration
 ---@return Guard
 function active_unhealthy_for(s) end
 
---- Returns a guard that delays a move by `s` seconds if the active node no longer answers the controller, but its
---- service still answers another node. A monitoring system's failover request ends the delay.
+--- Returns a guard that delays a move by `s` seconds if the controller can't reach the active node, but another node
+--- still reaches the service.
 ---@param s Duration  seconds
 ---@return Guard
 function witness_delay(s) end
@@ -783,7 +783,7 @@ function witness_delay(s) end
 ---@return Guard
 function preferred_healthy_for(s) end
 
---- Returns a guard that is true if the node is healthy, and a monitoring system's all-clear requests a failback to it.
+--- Returns a guard that is true if the node is healthy, and a monitoring system's all-clear has requested a failback.
 ---@return Guard
 function all_clear() end
 
@@ -802,8 +802,8 @@ function any(...) end
 ---@return Guard
 function negate(guard) end
 
---- Returns a guard that is true within a time window, such as `{ from = "22:00", to = "04:00", days = { "sat" } }`. The
---- key `days` lists the days on which the window begins. `utc_offset` is in hours (default: batond's time zone).
+--- Returns a guard that is true within a time window, such as `{ from = "22:00", to = "04:00", days = { "sat" } }`.
+--- That window lasts from Saturday 22:00 to Sunday 04:00. `utc_offset` is in hours (default: batond's time zone).
 ---@param spec { from: string, to: string, days?: string[], utc_offset?: Duration }
 ---@return Guard
 function within_hours(spec) end

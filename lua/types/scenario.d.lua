@@ -7,7 +7,7 @@
 
 -- ---- Structure of a scenario --------------------------------------------------------------------
 
---- Defines a scenario from a list of settings, actions and expectations. The list may contain lists.
+--- Defines a scenario from a list of settings, events and expectations. The list may contain lists.
 ---@param name string
 ---@return fun(items: table): Scenario
 function scenario(name) end
@@ -34,13 +34,13 @@ function set(settings) end
 ---@return ScenarioItem
 function running(nodes) end
 
---- Runs actions at the given time, or at the given step of a move.
+--- Schedules faults or commands for a time, or for a `step(…)` of a move.
 ---@param when Duration|StepTrigger
 ---@param ... ScenarioAction
 ---@return ScenarioItem
 function at(when, ...) end
 
---- Selects a step of a move for the function `at`; `name` is "start postfix", "start" or similar, or an action's name.
+--- Gives `at` a moment in a move instead of a time; `name` is a step such as "start" or "start postfix".
 ---@param name string
 ---@param options? { on?: string, nth?: integer, ends?: boolean, after?: Duration }
 ---@return StepTrigger
@@ -121,14 +121,14 @@ function fail_probe(node, name) end
 ---@return ScenarioAction
 function pass_probe(node, name) end
 
---- Makes a probe measure this value on a node. Otherwise it measures 0.
+--- Makes a probe report `value` as its measurement on a node. Otherwise it measures 0.
 ---@param node string
 ---@param name string  the probe's name
 ---@param value number  0/0: it measures nothing
 ---@return ScenarioAction
 function probe_value(node, name, value) end
 
---- Sets the stored value `group.kept[name]`.
+--- Stores `value` in the policy's table `group.kept`, under `name`.
 ---@param name string
 ---@param value number|boolean|string
 ---@return ScenarioAction
@@ -146,14 +146,14 @@ function fail_check(node, name) end
 ---@return ScenarioAction
 function pass_check(node, name) end
 
---- Sets the `output` of all commands that contain the text `part`; options: `on` (a node), `code` (default: 0).
+--- Makes each command that contains `part` print `output`; options: `on` (a node), `code` (default: 0).
 ---@param part string
 ---@param output string
 ---@param options? { on?: string, code?: integer }
 ---@return ScenarioAction
 function command_prints(part, output, options) end
 
---- Sets the response `body` of all URLs that contain the text `part`; options: `on` (a node), `status` (default: 200).
+--- Makes each URL that contains `part` answer with `body`; options: `on` (a node), `status` (default: 200).
 ---@param part string
 ---@param body string
 ---@param options? { on?: string, status?: integer }
@@ -167,7 +167,7 @@ function url_answers(part, body, options) end
 ---@return ScenarioAction
 function crash(node) end
 
---- Freezes a node or a controller, which stops answering but keeps its services and addresses.
+--- Freezes a node or a controller: the machine stops answering, but keeps its services and addresses.
 ---@param node string
 ---@return ScenarioAction
 function hang(node) end
@@ -225,7 +225,7 @@ function lose_carrier(node) end
 ---@return ScenarioAction
 function restore_carrier(node) end
 
---- Starts the group on a node as `baton-node rescue` does, but without that command's checks.
+--- Starts the service on a node by hand, like `baton-node rescue` but without its safety checks.
 ---@param node string
 ---@return ScenarioAction
 function rescue(node) end
@@ -260,7 +260,7 @@ function slow_service(node, service) end
 ---@return ScenarioAction
 function break_service(node, service) end
 
---- Restarts a crashed service, and ends `crash_loop` and any hung, jammed, slow or broken state.
+--- Makes a crashed, hung, jammed, slow or broken service work again, and ends `crash_loop`.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
@@ -384,7 +384,7 @@ function restore_backend(node, service) end
 ---@package
 function uninstall_service(node, service) end
 
---- Makes a firewall drop the controller's connections to the services of a node, until `recover`.
+--- Makes a firewall block the controller from a node's service ports, until you call `recover`.
 ---@param node string
 ---@return ScenarioAction
 function hide_ports(node) end
@@ -395,7 +395,7 @@ function hide_ports(node) end
 ---@package
 function occupy_ports(node) end
 
---- Fills the share, until `restore_share`.
+--- Makes the shared storage full, until you call `restore_share`.
 ---@param node? string  default: all nodes
 ---@return ScenarioAction
 function fill_share(node) end
@@ -463,7 +463,7 @@ function bring_down(node, resource) end
 
 -- ---- Faults: network, share, clocks, disks --------------------------------------------------------
 
---- Cuts the link between any two of: a node, "controller", "controller2", "client", "gateway", "share", "store" (etcd).
+--- Cuts the link between two places: nodes, "controller", "controller2", "client", "gateway", "share", "store" (etcd).
 ---@param one string
 ---@param other string
 ---@param options? { one_way?: boolean }  one_way: only from the first place to the second
@@ -559,13 +559,13 @@ function postpone(seconds) end
 ---@field on? string      the affected node; the default is all nodes
 ---@field times? integer  number of affected requests; the default is all
 
---- Makes the commands that declare this `effect`, such as "address.add", fail and change nothing.
+--- Makes every command with this `effect` fail; for example, "address.add" adds an address. The commands do nothing.
 ---@param effect string
 ---@param options? EffectOptions
 ---@return ScenarioAction
 function action_fails(effect, options) end
 
---- Makes the commands that declare this `effect` take `seconds` longer.
+--- Makes every command with this `effect` take `seconds` longer.
 ---@param effect string
 ---@param seconds Duration
 ---@param options? EffectOptions
@@ -621,8 +621,8 @@ function fence_lies() end
 ---@return ScenarioAction
 function fence_works() end
 
---- Makes a hook print `output` and fail; `name` is an event, "EVENT.d/PROGRAM", "on_gain", "on_loss", "on_standby" or
---- "before_start".
+--- Makes a hook print `output` and fail; `name` is an event, one program ("EVENT.d/PROGRAM"), or one of "on_gain",
+--- "on_loss", "on_standby" and "before_start".
 ---@param name string
 ---@param output? string
 ---@param code? integer  the exit code (default: 1)
@@ -674,7 +674,7 @@ function roll_back_store() end
 ---@field restart? Duration        seconds until batond starts again; the default is never
 ---@field records? "kept"|"lost" fate of journal records not yet confirmed as durable; the default is "lost"
 
---- Kills batond at once; in a pool, name the controller first: `kill_daemon("controller2", { restart = 2 })`.
+--- Kills batond at once; if there are two controllers, name one: `kill_daemon("controller2", { restart = 2 })`.
 ---@param controller? string|KillOptions
 ---@param options? KillOptions
 ---@return ScenarioAction
@@ -814,7 +814,7 @@ function expect.failing_over(node, when) end
 ---@return ScenarioItem
 function expect.failing_back(node, when) end
 
---- Expects a node, or "nobody", to own the group.
+--- Expects Baton to have assigned the service to this node, or to "nobody".
 ---@param node string
 ---@param when? When
 ---@return ScenarioItem
@@ -826,7 +826,7 @@ function expect.owner(node, when) end
 ---@return ScenarioItem
 function expect.serves(node, when) end
 
---- Expects Baton to be unable to move the group, for this reason.
+--- Expects that Baton can't move the service, for the reason `kind`.
 ---@param kind "split-brain"|"unconfirmed"|"journal"|"frozen"|"epoch"|"ask"|"none"|"any"
 ---@param when? When
 ---@return ScenarioItem

@@ -18,7 +18,7 @@ local function sum_parts(text)
     return math.floor(ms + 0.5)
 end
 
---- Returns the seconds of a duration like 90, "90s" or "10m", or nil if the value is none. It may have a sign.
+--- Converts a duration such as 90, "90s" or "10m" to seconds, and returns nil for anything else. It may have a sign.
 ---@param value any
 ---@param unit? "m"|"h"|"d"  the unit of a bare number and of the result, instead of seconds
 ---@return number?

@@ -5,7 +5,7 @@ local json = {}
 --- The value of null in an array. An object member that is null is omitted.
 json.null = setmetatable({}, { __tostring = function() return "null" end, __metatable = "null" })
 
---- Parses a JSON text, and returns its value, or nil and an error; null is nil, and in an array `json.null`.
+--- Returns the value of a JSON text, or nil and an error message. null becomes nil, or `json.null` in an array.
 ---@param text string
 ---@return any value  a table, string, number or boolean; nil for null, invalid JSON or trailing text
 ---@return string? why  the error, if the value is nil

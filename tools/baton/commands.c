@@ -14,9 +14,9 @@ const struct command commands[] = {
      "      --address 10.9.0.100 --share /srv/shared --yes\n"
      "  baton new --servers mail01,mail02 --user 'EXAMPLE\\baton'\n"},
     {"add", "[GROUP] HOST", 1, 2, command_add, "add a server as the last standby",
-     "First install the service and mount the share on HOST. Baton shows its plan,\n"
-     "installs its key, checks the server, edits the configuration and reloads.\n"
-     "Without GROUP, it adds the server to all groups, if they have the same servers.\n",
+     "First install the service and mount the share on HOST. After showing its plan,\n"
+     "Baton installs its ssh key on HOST, checks HOST and updates the configuration.\n"
+     "You can omit GROUP if all groups have the same servers; HOST then joins all.\n",
      "  baton add server03\n"
      "  baton add mail 10.9.0.3 --set address=10.9.1.3\n"},
     {"replace", "NODE [HOST]", 1, 2, command_replace,
@@ -27,23 +27,22 @@ const struct command commands[] = {
      "  baton replace server02 10.9.0.4\n"
      "  baton replace server02\n"},
     {"remove", "GROUP | [GROUP] NODE", 1, 2, command_remove,
-     "remove a group or a server, and what Baton installed",
-     "Baton shows its plan first. A removed group's service keeps running, unless you\n"
-     "run `baton stop` before. The services of a removed server move away first.\n"
+     "remove a group or server, with the files Baton installed",
+     "Baton shows its plan first. Removing a group does not stop its service; for\n"
+     "that, run `baton stop` first. A server's services move away before its removal.\n"
      "If Baton can't clean a server, it prints the commands for you to run there.\n",
      "  baton remove server03\n"
      "  baton remove mail\n"},
     {"reload", "", 0, 0, command_reload,
      "reload configuration and policies; an error changes nothing",
-     "Baton refuses an edit after which it would miss a failure it now detects.\n"
+     "Baton refuses the reload if your edit makes a kind of failure undetectable.\n"
      "It lists the changes that take effect only at the next move or restart.\n",
      "  baton reload --dry-run\n  baton reload\n"},
     {"preflight", "[GROUP]", 0, 1, command_preflight,
      "check on every server that a failover would work",
      "Needs no batond. Changes nothing, except that it writes a file to the share\n"
      "and removes it again. Exits with 0 if all checks pass, 1 if one fails or can't\n"
-     "run, and 2 if the configuration can't be used. An overdue drill does not count\n"
-     "as a failure.\n",
+     "run, and 2 if the configuration can't be used.\n",
      "  baton preflight\n"
      "  baton preflight mail --report report.txt\n"
      "  baton preflight --script baton-check.ps1\n"
@@ -57,7 +56,7 @@ const struct command commands[] = {
     {"history", "[GROUP [ID]]", 0, 2, command_history,
      "show incidents, planned work and availability",
      "Each row has the cause, what Baton did, and the outage. Give a row's ID to\n"
-     "see its steps. The default period is the last 30 days.\n",
+     "see the details. The default period is the last 30 days.\n",
      "  baton history mail --since 2h\n"
      "  baton history mail 3\n"
      "  baton history mail --node server01 --search refused\n"
@@ -65,8 +64,8 @@ const struct command commands[] = {
      "  baton history --journal /var/lib/baton/journal.db --limit 20\n"},
     {"check", "[GROUP]", 0, 1, command_check,
      "print service state and failover readiness for monitoring",
-     "Exits like a Nagios plugin: 0 ok, 1 warning, 2 critical, 3 unknown. The\n"
-     "format prtg always exits with 0, because its JSON has the state.\n",
+     "Exits like a Nagios plugin: 0 ok, 1 warning, 2 critical, 3 unknown. With\n"
+     "--format prtg, the exit code is always 0.\n",
      "  baton check\n"
      "  baton check mail --format prtg\n"
      "  baton check --format prometheus | promtool check metrics\n"},
@@ -93,26 +92,25 @@ const struct command commands[] = {
     {"start", "[GROUP]", 1, 1, command_start,
      "start a stopped service, if possible where it ran last", NULL, "  baton start mail\n"},
     {"restart", "[GROUP]", 1, 1, command_restart, "restart the service on its active node",
-     "This also applies reloaded resource changes that are waiting for the next move.\n",
+     "Resource edits that you have loaded with `baton reload` then take effect.\n",
      "  baton restart mail --reason \"new certificate\"\n"},
     {"pause", "[GROUP]", 1, 1, command_pause,
      "suspend all moves until `baton resume`; monitoring continues", NULL,
      "  baton pause mail --reason \"storage maintenance until 6:00\"\n"},
-    {"resume", "[GROUP]", 1, 1, command_resume, "end a pause, and unblock the group", NULL,
-     "  baton resume mail\n"},
+    {"resume", "[GROUP]", 1, 1, command_resume, "end a pause, and let a blocked group try again",
+     NULL, "  baton resume mail\n"},
     {"confirm-stopped", "[GROUP] NODE --reason TEXT", 2, 2, command_confirm_stopped,
      "confirm that a node is off or no longer runs the service",
-     "Be certain: if the node still runs the service, the result is a split brain.\n"
-     "The reason is recorded.\n",
+     "Be certain: if the node still runs the service, the result is a split brain.\n",
      "  baton confirm-stopped mail server01 --reason \"switched off at the PDU, 3:12\"\n"},
     {"announce", "[GROUP]", 1, 1, command_announce,
      "announce the floating address on its network again",
      "Use this if a router still sends clients to the old server.\n", "  baton announce mail\n"},
     {"alert", "[GROUP] down|clear", 2, 2, command_alert,
      "report an alarm from your monitoring system, or clear it",
-     "By default an alarm causes no action; the setting \"alerts\" in baton-policy(7)\n"
-     "changes that. Exits with 1 if the group is paused, is blocked or has\n"
-     "moved too often.\n",
+     "By default, Baton only records the alarm; see the setting \"alerts\" in\n"
+     "baton-policy(7). Exits with 1 if Baton refuses to act because the group is\n"
+     "paused, is blocked or has moved too often.\n",
      "  baton alert mail down --node server01 --reason \"port 25 does not answer\"\n"
      "  baton alert mail clear --node server01\n"},
     {"drill", "[GROUP] [--at TIME | --cancel | --wait] [--fence [--yes]] [--reason TEXT]", 1, 1,
@@ -121,18 +119,18 @@ const struct command commands[] = {
      "a second. A drill is refused if a move would be refused, or if a check of\n"
      "`baton preflight` fails. A scheduled drill survives a restart of batond.\n"
      "With --fence, the drill begins by fencing the active node, which resets it or\n"
-     "switches it off. The drill passes only if that node boots again.\n",
+     "switches it off. Such a drill passes only if that node boots again.\n",
      "  baton drill mail --wait\n"
      "  baton drill mail --fence --wait\n"
      "  baton drill mail --at 03:00 --reason \"quarterly\"\n"
      "  baton drill mail --cancel\n"},
     {"simulate", "[CONFIG|POLICY] SCENARIO…|EVENT…", 1, ARGS_COUNT_MAX, command_simulate,
-     "show what would happen after a fault, or run scenarios",
-     "The simulation starts from the group's present state. With CONFIG or POLICY,\n"
-     "or without batond, it starts from a healthy group. No server is contacted.\n"
-     "Common events: crash NODE, recover NODE, hang NODE, crash_service NODE,\n"
-     "fail_probe NODE PROBE, cut NODE controller, lose_share and kill_daemon.\n"
-     "baton-scenario(7) lists all events.\n"
+     "show what would happen after a fault, or run scenario files",
+     "The simulation starts from the group's present state. If you name a CONFIG or\n"
+     "POLICY file, or batond is not running, it starts from a healthy group.\n"
+     "No server is contacted.\n"
+     "Examples of an EVENT are `crash NODE`, `hang NODE` and `recover NODE`.\n"
+     "All events are listed in baton-scenario(7).\n"
      "Exits with 1 if a scenario's expectation or a built-in safety check fails.\n",
      "  baton simulate crash server01\n"
      "  baton simulate crash server01 at 2m recover server01 --save lunch.lua\n"
@@ -143,9 +141,9 @@ const struct command commands[] = {
     {"explore", "[CONFIG|POLICY]", 0, 1, command_explore,
      "search for faults that break one of Baton's promises",
      "Simulates each fault alone, and then \"stories\": hours of random faults and\n"
-     "commands. Faults that break a promise are saved as a short scenario.\n"
+     "commands. Faults that break a promise are saved in a scenario file.\n"
      "Needs no batond. Exits with 1 if a promise breaks, or the search is cut short.\n"
-     "Each further simultaneous fault makes the search several hundred times longer.\n",
+     "Raising --faults by one makes the search several hundred times longer.\n",
      "  baton explore /etc/baton/baton.xml\n"
      "  baton explore mail.lua --faults 0 --seeds 5000 --jobs 8\n"},
     {"policy check", "FILE", 1, 1, command_policy_check,
@@ -154,11 +152,11 @@ const struct command commands[] = {
      "  baton policy check postfix-floating-ip.lua --set standby=cold\n"
      "  baton policy check mail.lua --config /etc/baton/baton.xml\n"},
     {"fsm", "[--conditions | --decisions | --format text|dot|svg]", 0, 0, command_fsm,
-     "print the states of nodes and resources; needs no batond", NULL,
+     "list the possible states of nodes and resources", "Needs no batond.\n",
      "  baton fsm\n"
      "  baton fsm --decisions\n"
      "  baton fsm --format svg > machine.svg\n"},
-    {"hooks", "", 0, 0, command_hooks, "list the hooks; also `hooks test` and `hooks retry`",
+    {"hooks", "", 0, 0, command_hooks, "list the hooks; see also `hooks test` and `hooks retry`",
      "Needs no batond. Exits with 1 if it finds a hook that batond would not run.\n",
      "  baton hooks\n"
      "  baton hooks --json | jq -r '.events[] | select(.hooks != []) | .event'\n"},
@@ -173,8 +171,8 @@ const struct command commands[] = {
      "Prints each hook's exit code, time and output. Exits with 1 if a hook fails or\n"
      "none exists. Hooks get BATON_TEST=yes, and the shipped hooks then change\n"
      "nothing. Your own hooks take effect unless they check that variable.\n"
-     "Hooks that must really act, such as a fence, run only with --really.\n"
-     "The EVENT \"notify\" sends a test message to the receivers of <notify>.\n",
+     "Hooks that can't be tested harmlessly, such as a fence, need --really.\n"
+     "`baton hooks test notify` sends a test message to each configured recipient.\n",
      "  baton hooks test notify\n"
      "  baton hooks test blocked\n"
      "  baton hooks test fence server02 --really\n"},
@@ -190,8 +188,9 @@ const struct command commands[] = {
     {"certificates", "[NAME=ADDRESS]…", 0, ARGS_COUNT_MAX, command_certificates,
      "create or renew the certificates of etcd and its clients",
      "For each NAME, Baton creates NAME.pem and NAME.key. It also creates a CA if\n"
-     "there is none. Without a NAME, it renews that CA's certificates in DIRECTORY,\n"
-     "and keeps their keys. Copy the files to the servers. Needs no batond.\n",
+     "there is none. Without a NAME, it renews all certificates in DIRECTORY that\n"
+     "this CA signed, and keeps their keys. Copy the files to the servers.\n"
+     "Needs no batond.\n",
      "  baton certificates server01=10.0.0.1 server02=10.0.0.2 server03=10.0.0.3\n"
      "  baton certificates\n"},
     COMMAND_INIT(command_run_migrate),

@@ -5,11 +5,10 @@
 #include "commands.h"
 
 #define SETUP_DESCRIPTION                                                                          \
-    "Needs no batond. Refused while batond controls the group, unless it is paused.\n"             \
-    "The policy defines the steps. Each finished step is recorded, so a run that was\n"            \
-    "stopped can be continued. Exits with 1 if a step fails, or if it waits for a\n"               \
-    "person and there is no terminal. After the last step it runs the checks of\n"                 \
-    "`baton preflight`, and exits with 1 if they do not pass.\n"
+    "Needs no batond. If batond controls the group, run `baton pause` first.\n"                    \
+    "The group's policy defines the steps. If the command is interrupted, run it\n"                \
+    "again to continue. It ends with the checks of `baton preflight`. Exits with 1\n"              \
+    "if a step or check fails, or if a manual step is due and there is no terminal.\n"
 
 #define COMMAND_INIT(run)                                                                          \
     {"init",                                                                                       \
@@ -31,8 +30,8 @@
      "move an existing service's data to the share, step by step",                                 \
      SETUP_DESCRIPTION                                                                             \
      "\n"                                                                                          \
-     "No copy deletes anything: files that it replaced, or took off the share because\n"           \
-     "the source no longer had them, are kept in .baton-replaced on the share.\n",                 \
+     "Before Baton overwrites or deletes a file on the share, it saves the old file\n"             \
+     "in the share's folder .baton-replaced.\n",                                                   \
      "  baton migrate mail --dry-run\n"                                                            \
      "  baton migrate mail --config /etc/baton/baton.xml\n"                                        \
      "  baton migrate mail --undo\n"}
