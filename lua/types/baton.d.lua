@@ -281,8 +281,8 @@ function probe.pop3(spec) end
 ---@field ca_file? string  a file of CA certificates (default: the system's)
 ---@field headers? table<string, string>
 ---@field secret? string   the name of a <secret> to send as a bearer token
----@field site? boolean  follow redirects within the site, and only warn of a 4xx status (default: false). It works only
----   for the path "/", with `verify = false`, and without `method`, `expect`, `match`, `headers` and `secret`
+---@field site? boolean  follow redirects within the site, and treat a 4xx status as a warning (default: false). It
+---   works only for the path "/" with `verify = false`, and without `method`, `expect`, `match`, `headers` and `secret`
 
 --- Returns a probe that sends an HTTP request, and checks the status and the body.
 ---@param spec HttpProbe

@@ -14,7 +14,7 @@ const struct command commands[] = {
      "      --address 10.9.0.100 --share /srv/shared --yes\n"
      "  baton new --servers mail01,mail02 --user 'EXAMPLE\\baton'\n"},
     {"add", "[GROUP] HOST", 1, 2, command_add, "add a server as the last standby",
-     "First install the service and mount the share on HOST. After showing its plan,\n"
+     "First install the service on HOST, and mount any shared storage. If you agree,\n"
      "Baton installs its ssh key on HOST, checks HOST and updates the configuration.\n"
      "You can omit GROUP if all groups have the same servers; HOST then joins all.\n",
      "  baton add server03\n"
