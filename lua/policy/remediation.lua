@@ -9,10 +9,11 @@ local function describe(name, spec, keys)
     return { builtin = name, spec = spec or {} }
 end
 
---- Restarts the active node's failed resource and all later ones, or, if none has failed, all except the addresses.
+--- Restarts the active node's failed resource and those listed after it. If none has failed, it restarts all resources
+--- except addresses.
 ---@param spec? { attempts?: integer, within?: Duration, deadline?: Duration, when?: function }
 ---   Baton restarts at most `attempts` times (default: 1) in `within` seconds (default: 600). `deadline` replaces the
----   resource's start timeout. Baton restarts when the node is unhealthy, unless you give your own condition in `when`
+---   resource's start timeout. `when` sets the condition for a restart (default: the node is unhealthy)
 ---@return Remediation
 function remediation.restart(spec)
     return describe("restart", spec, "attempts, within, deadline, when, only_if")

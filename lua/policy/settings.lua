@@ -14,7 +14,7 @@ local setting_values = require "setting_values"
 
 local settings = {}
 
---- Declares settings, or changes the defaults of those that the base policy has. Raises an error for an invalid <set>.
+--- Declares settings, or changes the defaults of the base policy's settings. Raises an error for an invalid <set>.
 ---@param rules table<string, any>  by setting: a default value, which also sets the type, or a definition from below
 function settings.declare(rules)
     setting_values.declare(rules)

@@ -256,8 +256,8 @@ local CONVERT = {
 }
 local EXAMPLES = { duration = "; write 90, 90s or 10m", boolean = "; write true or false" }
 
---- Reads the attributes of a child of <resources>, for a kind's `from_xml`. A "-" in a name becomes "_". Raises an
---- error for a missing or invalid attribute, or one that is neither in `types` nor an option of resource.new.
+--- Reads an XML element's attributes, for the `from_xml` of your kind of resource. A "-" in a name becomes "_".
+--- Raises an error for a missing or invalid attribute, or one that is neither in `types` nor an option of resource.new.
 ---@param element { tag: string, attributes: table<string, string>, where: string }
 ---@param types table<string, string>  by attribute: "string", "number", "integer", "duration" (read as seconds) or
 ---   "boolean"; append "!" if required

@@ -71,7 +71,7 @@ local SYSTEM_SETTINGS = {
     },
 }
 
---- Declares SmarterMail's settings for one system.
+--- Declares SmarterMail's settings for one operating system.
 ---@param system "windows"|"linux"|table<string, any>  or the rules of that system's settings, as for settings.declare
 function smartermail.declare_settings(system)
     local rules = SYSTEM_SETTINGS[system]
@@ -445,7 +445,7 @@ function smartermail.api_probes(set)
     return probes
 end
 
---- Returns the probes of the service: its mail ports, its API, and web mail unless an IIS pool serves that.
+--- Returns probes for the service's mail ports, API and, unless an IIS pool serves it, web mail.
 ---@param set table  the settings
 ---@return table<string, Probe>
 function smartermail.service_probes(set)

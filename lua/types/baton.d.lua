@@ -19,17 +19,17 @@
 ---@field ok boolean       true if the probe passes, or does not apply to this node
 ---@field failed boolean   the probe ran and failed
 ---@field unknown boolean  the probe could not run, or has too few results yet
----@field resting boolean  the probe does not run on this node, because of its option `on`
+---@field resting boolean  the probe's option `on` keeps it from running on this node
 ---@field status "ok"|"failed"|"unknown"|"resting"
 ---@field last "ok"|"failed"|"unknown"  the latest result, even if `status` has not changed yet
----@field run integer      how many times in a row the probe has had its latest result
+---@field run integer      how many consecutive times the probe has returned its current result
 ---@field latency number   seconds that the latest probe took
 ---@field value number     the last measurement. A clock probe stores the offset in seconds. An smtp or http probe
----   stores the server's error code, or 0. An exec or share probe stores its exit code, if above 1
+---   stores the server's error code, or 0. An exec or share probe stores only exit codes above 1
 ---@field value_for number seconds since `value` was measured (math.huge if never)
 ---@field detail string    a description of the latest result
 ---@field since_for number seconds since `status` last changed
----@field seen_for number  seconds since the latest result
+---@field seen_for number  seconds since the probe's latest result
 
 --- A node of the group; read-only, and comparable with `==`. Each probe is also a field: `node.smtp.failed`.
 ---@class Node
@@ -52,7 +52,7 @@
 ---@field owns_group boolean true for the active node
 ---@field running boolean?   whether Baton's last check found any resource running here (nil if unknown)
 ---@field status_why string  the detail of the last status check
----@field silent boolean?  true if ssh, WinRM and all managed services there fail to answer Baton (nil if unknown)
+---@field silent boolean?  true if the node answers Baton on neither ssh, WinRM nor any managed service (nil if unknown)
 ---@field shutting_down boolean  the node is shutting down or rebooting, and has stopped its resources
 ---@field witnessed_for number?  seconds since the active node stopped answering the controller, if another node still
 ---   reaches the service; otherwise nil
@@ -92,7 +92,7 @@ function Node:condition_of(name) end
 --- The global variable `group`. While your policy file is loading, only the fields from `baton.xml` are available.
 ---@class Group
 ---@field name string
----@field nodes Node[]        in order of preference
+---@field nodes Node[]        all nodes, in order of preference
 ---@field active_node Node?  the active node, or nil
 ---@field last_active Node?  the node that is or last was active
 ---@field down_for number?   seconds since the service went down (nil while it is up)
@@ -133,14 +133,15 @@ param = {}
 
 --- A rule for an automatic move, in the policy's table `transitions`.
 ---@class Transition
----@field from "Standby"|"Degraded"|"Active"  the present state of the node that takes over. A "Degraded" node takes
----   over only while the service is down. To move a healthy service, write `from = "Active", to = "Standby"`
+---@field from "Standby"|"Degraded"|"Active"  the present state of the node that takes or hands over the service. A
+---   "Degraded" node takes over only while the service is down. To move a healthy service, write
+---   `from = "Active", to = "Standby"`
 ---@field to "FailingOver"|"FailingBack"|"Standby"  the node's next state
 ---@field when? Guard  a function(node, group) that returns whether to move, and why. It may also return the seconds
 ---   after which Baton should call it again
 ---@field only_if? Guard|table<string|integer, Guard|false>  an extra condition, added to the inherited ones
----@field name? string  names the rule, if you write `transitions` as a list (default: the name of default.lua's rule
----   with the same `from` and `to`)
+---@field name? string  the rule's name, if `transitions` is a list. By default, it is the name of default.lua's rule
+---   with the same `from` and `to`
 
 --- A repair that Baton tries before moving the service.
 ---@class Remediation
@@ -157,14 +158,14 @@ param = {}
 ---   Such a repair must not start a resource
 ---@field attempts? integer  how many times Baton tries the repair before it fails over (default: 2)
 ---@field within? Duration  Baton counts only the attempts of the last `within` seconds (default: 60)
----@field on? "active"|"any"     "any" repairs the standbys too (default: "active")
+---@field on? "active"|"any"     with "any", Baton also repairs standbys (default: "active")
 
 --- The keys of `policy`.
 ---@class PolicySpec
 ---@field extends? string|false  the base policy: a shipped one, a file beside yours, or false (default: "default")
 ---@field resources? (Resource|Resource[])[]  more resources, or more options for the resources in `baton.xml`
 ---@field requires? table<string, Probe|Resource|false>  probes and services that must work before a node may take over
----@field probes? table<string, Probe|false>  the probes of each node. A probe's name must not be a field of `Node`
+---@field probes? table<string, Probe|false>  the probes of each node. Don't name a probe after a field of `Node`
 ---@field health? Health                a function(node) that returns whether the node may serve (nil: unknown), and why
 ---@field transitions? table<string|integer, Transition|Transition[]|false>|false  the automatic moves
 ---@field only_if? Guard|table<string|integer, Guard|false>  one or more extra conditions for every automatic move
@@ -178,8 +179,8 @@ param = {}
 --- The parts of another policy that you can reuse, such as `default.transitions`.
 ---@class Policy
 ---@field health Health
----@field transitions Transition[]   the list of moves; you can also pick one by name, such as `failover`
----@field remediation Remediation[]  the list of repairs; you can also pick one by name, such as `restart`
+---@field transitions Transition[]   the list of moves, which you can also index by name, such as `failover`
+---@field remediation Remediation[]  the list of repairs, which you can also index by name, such as `restart`
 
 --- Merges a policy with the one it extends. Raises an error with file and line for an unknown key or a wrong type.
 ---@param spec PolicySpec
@@ -193,11 +194,11 @@ function policy(spec) end
 --- The keys that all periodic probes accept.
 ---@class ProbeOptions
 ---@field every? Duration    the interval in seconds (default: 2)
----@field timeout? Duration  seconds (default: 1; for exec and custom 10)
+---@field timeout? Duration  seconds (default: 1, or 10 for exec and custom probes)
 ---@field warn_only? boolean  Baton reports a failure, but the default `health` function ignores it (default: false)
 ---@field response_timeout? Duration seconds to wait for a response once connected (default: 30). The first such timeout
 ---   already makes the status `failed`. This key applies to smtp, imap, pop3, http, and tcp with `expect`
----@field fall? integer    how many `failed` or `unknown` results in a row change the status (default: 3)
+---@field fall? integer    how many results in a row make the status `failed` or `unknown` (default: 3)
 ---@field rise? integer    how many successes in a row make the status `ok` (default: 2)
 ---@field start_period? Duration  after starting the service, Baton waits this long for a probe in the table `probes` to
 ---   pass. For a probe of the service, the default is 60 seconds, or twice `every` if that is longer
@@ -213,8 +214,8 @@ probe = {}
 ---@field expect? string  the required prefix of the server's first line
 ---@field host? string    the host to probe (default: the node's address)
 ---@field tripwire? boolean  stay connected to the active node, to notice a crash at once (default: false)
----@field quiet_every? Duration  a longer interval, so that the service logs fewer probes (default: 0, off). Baton uses
----   it while nothing fails on the probed node or the active node
+---@field quiet_every? Duration  a longer probe interval, to reduce the service's logging (default: 0, off). It applies
+---   while nothing fails on either the probed or the active node
 
 --- Returns a probe that opens a TCP connection.
 ---@param spec TcpProbe
@@ -233,9 +234,9 @@ function probe.ssh(spec) end
 ---@field timeout? Duration  seconds; must exceed the round-trip time (default: half of `every`)
 ---@field host? string     the IP address to ping (default: the node's address)
 
---- Returns a probe that pings a node. If the active node fails this probe, Baton fences the node. But a lost ping is no
---- failure if the node still answers a TCP probe, or has never answered a ping. For a virtual server, set `every` to
---- 0.5 or more, because a migration or snapshot may freeze the server for over 0.3 s.
+--- Returns a probe that pings a node. If the active node fails this probe, Baton fences the node. Lost pings don't
+--- count as failures if the node still answers a TCP probe, or has never answered a ping. For a virtual server, set
+--- `every` to 0.5 or more, because a migration or snapshot may freeze the server for over 0.3 s.
 ---@param spec PingProbe
 ---@return Probe
 function probe.ping(spec) end
@@ -248,9 +249,10 @@ function probe.ping(spec) end
 ---@field ca_file? string   a file of CA certificates (default: the system's)
 ---@field host? string      the host to probe (default: the node's address)
 ---@field tripwire? boolean  stay connected to the active node, to notice a crash at once (default: false)
----@field quiet_every? Duration  a longer interval, so that the service logs fewer probes (default: 0, off). Baton uses
----   it while nothing fails on the probed node or the active node
----@field recipient? string  SMTP only: the address for RCPT TO (default domain: the probed host's address)
+---@field quiet_every? Duration  a longer probe interval, to reduce the service's logging (default: 0, off). It applies
+---   while nothing fails on either the probed or the active node
+---@field recipient? string  SMTP only: the address for RCPT TO. If it lacks a domain, Baton appends the probed host's
+---   address
 
 --- Returns a probe that reads the SMTP banner and sends EHLO. No mail is sent.
 ---@param spec MailProbe
@@ -282,7 +284,7 @@ function probe.pop3(spec) end
 ---@field headers? table<string, string>
 ---@field secret? string   the name of a <secret> to send as a bearer token
 ---@field site? boolean  follow redirects within the site, and treat a 4xx status as a warning (default: false). It
----   works only for the path "/" with `verify = false`, and without `method`, `expect`, `match`, `headers` and `secret`
+---   requires the path "/" and `verify = false`, and excludes `method`, `expect`, `match`, `headers` and `secret`
 
 --- Returns a probe that sends an HTTP request, and checks the status and the body.
 ---@param spec HttpProbe
@@ -298,7 +300,7 @@ function probe.http(spec) end
 ---@field env? table<string, string>      environment variables
 ---@field secrets? table<string, string>  environment variables set from named secrets, which are masked in output
 ---@field query? string     tells the simulator what the command tests, such as "service:postfix.running". With
----   "service:postfix.works", the simulated command also fails if the service hangs
+---   "service:postfix.works", a hung service also makes the simulated command fail
 ---@field per_server? boolean  if several groups run this probe or check on a server at the same time, run the command
 ---   only once (default: false)
 
@@ -311,7 +313,7 @@ function probe.exec(spec) end
 
 --- The keys of `probe.address`.
 ---@class AddressProbe : ProbeOptions
----@field address? string    such as "10.9.0.100/24" (default: all floating addresses of the group)
+---@field address? string    an address such as "10.9.0.100/24" (default: all the group's floating addresses)
 ---@field interface? string  the network interface on the node (default: the group's)
 
 --- Returns a probe that checks that the node has the floating addresses.
@@ -388,8 +390,8 @@ function probe.heartbeat(spec) end
 ---@return Probe
 function probe.announce(spec) end
 
---- Returns a probe that fails if another machine uses the address of a Windows NLB cluster. If the group has further
---- floating addresses, the probe connects to `port` at each.
+--- Returns a probe that fails if another machine uses the address of a Windows NLB cluster. The probe also connects
+--- to `port` at each of the group's other floating addresses.
 ---@param spec ProbeOptions|{ port?: integer }
 ---@return Probe
 function probe.neighbour(spec) end
@@ -451,8 +453,8 @@ function hook(event) end
 ---@field advice? string   the default advice for a failed check
 ---@field on? "each"|"group"  run the check for each node, or once for the group (default: "each")
 ---@field timeout? Duration  seconds (default: 30)
----@field per_server? boolean  if true, Baton runs the check once on each server. Other groups with the same
----   ssh or WinRM account and the same `<fence>` elements reuse a passed result
+---@field per_server? boolean  if true, Baton runs the check once on each server. If it passes, groups with the
+---   same ssh or WinRM account and `<fence>` elements reuse the result
 ---@field preflight_only? boolean  batond does not repeat the check for the standby's readiness
 
 --- Creates a check of whether a failover would work, for the policy's table `checks` or `cluster`.
@@ -594,7 +596,7 @@ function from_base64(text) end
 ---@class ExecRequest
 ---@field command string|string[]  a line for the shell (on Windows: PowerShell), or a program and its arguments
 ---@field node? Node          where the command runs (default: the controller)
----@field host? string        for a fence: the name of one of its <host> elements; the command runs on that machine
+---@field host? string        where a fence's command runs: the name of one of the fence's `<host>` elements
 ---@field input? string       the command's standard input
 ---@field env? table<string, string>      environment variables
 ---@field secrets? table<string, string>  environment variables set from named secrets, which are masked in output
@@ -604,7 +606,7 @@ function from_base64(text) end
 ---   "stop", "down", "delete", "remove" and "off" stop the resource; all other verbs start it. "service:postfix.stop"
 ---   stops Postfix, and "service.stop" stops all services. If the command affects another node, put that node's name
 ---   first: "server02.service.stop"
----@field query? string       as for `probe.exec`. The verbs "stopped", "down" and "gone" test that a resource is
+---@field query? string       as for `probe.exec`. Queries ending in "stopped", "down" or "gone" test that a resource is
 ---   stopped; all others test that it runs
 ---@field summary? string     what a dry run shows instead of a long script, such as "systemctl stop db"
 ---@field fresh? boolean      log in again even if a connection is open (default: false)

@@ -559,7 +559,7 @@ function postpone(seconds) end
 ---@field on? string      the affected node; the default is all nodes
 ---@field times? integer  number of affected requests; the default is all
 
---- Makes every command with this `effect` fail; for example, "address.add" adds an address. The commands do nothing.
+--- Makes every command with this `effect` fail, such as "address.add" (adding an address). The commands do nothing.
 ---@param effect string
 ---@param options? EffectOptions
 ---@return ScenarioAction

@@ -16,7 +16,7 @@ const struct command commands[] = {
     {"add", "[GROUP] HOST", 1, 2, command_add, "add a server as the last standby",
      "First install the service on HOST, and mount any shared storage. If you agree,\n"
      "Baton installs its ssh key on HOST, checks HOST and updates the configuration.\n"
-     "You can omit GROUP if all groups have the same servers; HOST then joins all.\n",
+     "If all groups have the same servers, omit GROUP to add HOST to every group.\n",
      "  baton add server03\n"
      "  baton add mail 10.9.0.3 --set address=10.9.1.3\n"},
     {"replace", "NODE [HOST]", 1, 2, command_replace,
@@ -29,12 +29,12 @@ const struct command commands[] = {
     {"remove", "GROUP | [GROUP] NODE", 1, 2, command_remove,
      "remove a group or server, with the files Baton installed",
      "Baton shows its plan first. Removing a group does not stop its service; for\n"
-     "that, run `baton stop` first. A server's services move away before its removal.\n"
+     "that, run `baton stop` first. Baton first moves services off a removed server.\n"
      "If Baton can't clean a server, it prints the commands for you to run there.\n",
      "  baton remove server03\n"
      "  baton remove mail\n"},
     {"reload", "", 0, 0, command_reload,
-     "reload configuration and policies; an error changes nothing",
+     "reload configuration and policies, unless they have errors",
      "Baton refuses the reload if your edit makes a kind of failure undetectable.\n"
      "It lists the changes that take effect only at the next move or restart.\n",
      "  baton reload --dry-run\n  baton reload\n"},
@@ -140,7 +140,7 @@ const struct command commands[] = {
      "  baton simulate /etc/baton/baton.xml lunch.lua --html lunch.html\n"},
     {"explore", "[CONFIG|POLICY]", 0, 1, command_explore,
      "search for faults that break one of Baton's promises",
-     "Simulates each fault alone, and then \"stories\": hours of random faults and\n"
+     "Simulates single faults first, and then \"stories\": hours of random faults and\n"
      "commands. Faults that break a promise are saved in a scenario file.\n"
      "Needs no batond. Exits with 1 if a promise breaks, or the search is cut short.\n"
      "Raising --faults by one makes the search several hundred times longer.\n",
@@ -170,7 +170,7 @@ const struct command commands[] = {
      "run the hooks of an event with sample data, as batond would",
      "Prints each hook's exit code, time and output. Exits with 1 if a hook fails or\n"
      "none exists. Hooks get BATON_TEST=yes, and the shipped hooks then change\n"
-     "nothing. Your own hooks take effect unless they check that variable.\n"
+     "nothing. Your own hooks make real changes unless they check that variable.\n"
      "Hooks that can't be tested harmlessly, such as a fence, need --really.\n"
      "`baton hooks test notify` sends a test message to each configured recipient.\n",
      "  baton hooks test notify\n"

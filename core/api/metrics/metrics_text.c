@@ -497,8 +497,7 @@ static const struct metric {
     {"baton_group_stopped", GROUP, "gauge", write_group_stopped,
      "1 while an operator has stopped the group."},
     {"baton_group_blocked", GROUP, "gauge", write_group_blocked,
-     "1 for the label that names why the group is blocked; it then makes no move until an operator "
-     "decides. "
+     "1 if the group is blocked for this reason, and so makes no move until an operator decides. "
      "All 0 if it is not blocked."},
     {"baton_group_waiting_seconds", GROUP, "gauge", write_group_waiting,
      "How long the group has waited for the running step, or for a resource to start or stop. "
@@ -516,22 +515,22 @@ static const struct metric {
     {"baton_move_duration_seconds", GROUP, "histogram", write_move_duration,
      "Duration of completed moves, from the decision until all resources were running."},
     {"baton_notices_total", GROUP, "counter", write_notices,
-     "Number of notices to administrators, with the hook event as the label notice."},
+     "Number of notices to administrators. The label has the hook event."},
 
     {"baton_node_state", NODE, "gauge", write_node_state,
      "1 if the node is in the state that the label names, otherwise 0."},
     {"baton_node_owns_group", NODE, "gauge", write_node_ownership,
      "1 for the active node, which owns the group."},
     {"baton_node_healthy", NODE, "gauge", write_node_healthy,
-     "1 if the label (yes, no or unsure) matches the node's health according to the policy."},
+     "1 if the label (yes, no or unsure) is the policy's verdict on the node's health."},
     {"baton_node_status", NODE, "gauge", write_node_status,
-     "1 if the label (running, stopped or unknown) matches the node's last status check."},
+     "1 if the node's last status check gave this status (running, stopped or unknown)."},
     {"baton_node_maintenance", NODE, "gauge", write_node_maintenance,
      "1 while the node is in maintenance."},
     {"baton_node_maintenance_end_timestamp_seconds", NODE, "gauge", write_maintenance_end,
      "When the maintenance of the node ends automatically; absent if no end was given."},
     {"baton_node_maintenance_forgotten", NODE, "gauge", write_maintenance_forgotten,
-     "1 if the maintenance of the node has lasted 4 h or more, and has no end."},
+     "1 if the node's maintenance has lasted 4 h or more, and has no scheduled end."},
 
     {"baton_resource_state", NODE, "gauge", write_resource_state,
      "1 if the resource on the node is in the state that the label names. It keeps its last state "
@@ -548,7 +547,7 @@ static const struct metric {
     {"baton_probe_observations_total", PROBE, "counter", write_probe_observations,
      "Probe results by outcome; unknown means that the probe could not be run."},
     {"baton_probe_latency_seconds", PROBE, "histogram", write_probe_latency,
-     "How long the probe took, if it was ok or failed."},
+     "How long the probe took, unless its result was unknown."},
 
     {"baton_lua_seconds_total", GROUP, "counter", write_lua_seconds,
      "CPU time in the Lua code of the group's policy since it was loaded, estimated by sampling."},

@@ -28,22 +28,22 @@ const struct option_row option_rows[] = {
     {"status", "servers", FLAG(list_servers), "ask each server what runs there; needs no batond"},
     {"status", "config", TEXT(config, "FILE"), "with --servers: batond's configuration"},
     {"failover", "to", TEXT(to, "NODE"), "the node to move to (default: the best healthy node)"},
-    {"drill", "at", TEXT(at, "TIME"), "schedule it for 03:00, +2h or 2026-11-24T03:00:00Z"},
+    {"drill", "at", TEXT(at, "TIME"), "start time, such as 03:00, +2h or 2026-11-24T03:00:00Z"},
     {"drill", "cancel", FLAG(cancel), "cancel the planned drill"},
     {"drill", "fence", FLAG(test_fence), "test the fence: RESET the active node, with no shutdown"},
-    {"drill", "yes", FLAG(yes), "with --fence: accept the reset without being asked"},
+    {"drill", "yes", FLAG(yes), "let --fence reset the active node without asking"},
     {"failover,failback,drill", "wait", FLAG(wait), "wait until it is done, and show each step"},
     {"failover", "force", FLAG(force),
      "move even to an unhealthy node, and fence the active node\n"
      "if the service can't be stopped there. Needs --reason"},
-    {"reload", "force", FLAG(force), "reload even if a kind of failure becomes undetectable"},
+    {"reload", "force", FLAG(force), "reload even if Baton would then miss some failures"},
     {"failover,failback,drill,resume,stop,start,restart", "reason", TEXT(reason, "TEXT"),
      "recorded in the history"},
     {"pause", "reason", TEXT(reason, "TEXT"), "why the group is paused; shown in baton status"},
     {"confirm-stopped", "reason", TEXT(reason, "TEXT"), "how you know that the node is stopped"},
     {"maintenance", "reason", TEXT(reason, "TEXT"), "what you are doing; shown in baton status"},
     {"maintenance", "until", TEXT(until, "TIME"),
-     "end automatically at TIME: 2h, 03:00 or 2026-11-24T03:00:00Z.\n"
+     "end at TIME, such as 2h, 03:00 or 2026-11-24T03:00:00Z.\n"
      "Repeat the command to change TIME. Without --until, Baton\n"
      "reminds you after 4 h and then once a day"},
     {"maintenance", "end", FLAG(end), "end the maintenance"},
@@ -54,12 +54,13 @@ const struct option_row option_rows[] = {
     {"alert", "node", TEXT(node, "NODE"), "the affected server (default: the active node)"},
     {"alert", "reason", TEXT(reason, "TEXT"), "the alarm's text"},
 
-    {"history", "since", TEXT(since, "TIME"), "start at 2026-11-24T21:59:00Z, or 30m, 2h, 3d ago"},
+    {"history", "since", TEXT(since, "TIME"),
+     "start time: 2026-11-24T21:59:00Z, or an age like 3d"},
     {"history", "until", TEXT(until, "TIME"), "end time, written as for --since"},
     {"history", "incidents", FLAG(incidents), "list incidents, even with --json or --limit"},
     {"history", "events", FLAG(events),
-     "list single events, not incidents. This is the default\n"
-     "with --json or any option below except --journal"},
+     "list individual events instead of incidents. --json and\n"
+     "all options below, except --journal, imply this option"},
     {"history", "node", TEXT(node, "NODE"), "show only events about this server"},
     {"history", "kind", TEXT(kind, "KIND"), "only rows of these kinds, such as blocked,failover"},
     {"history", "search", TEXT(search, "TEXT"), "only rows that contain TEXT, ignoring case"},
@@ -75,10 +76,10 @@ const struct option_row option_rows[] = {
      "nagios: one line (default)\n"
      "prtg: for PRTG's advanced sensors\n"
      "json: level, text and advice\n"
-     "prometheus: all metrics; exits with 0"},
+     "prometheus: all metrics, with exit code 0"},
     {"fsm", "conditions", FLAG(conditions), "print only the rules that judge a resource's health"},
     {"fsm", "decisions", FLAG(decisions), "print the decision table: what a group does next"},
-    {"fsm", "format", TEXT(format, "text|dot|svg"), "output format; dot and svg are for Graphviz"},
+    {"fsm", "format", TEXT(format, "text|dot|svg"), "dot is Graphviz source; svg needs Graphviz"},
 
     {"policy check",
      "set",
@@ -105,7 +106,7 @@ const struct option_row option_rows[] = {
     {"simulate", "html", TEXT(html, "FILE"), "write an HTML page with the timeline"},
     {"explore", "faults", NUMBER(faults, "N", 0, 4), "up to N faults at once, 0 to 4 (default: 1)"},
     {"explore", "depth", NUMBER(depth, "N", 1, 10000),
-     "how many moments to try for a fault (default: 64)"},
+     "try each fault at N different moments (default: 64)"},
     {"explore", "seeds", NUMBER(seeds, "N", 0, INT64_MAX), "play N random stories (default: 50)"},
     {"explore", "seed", NUMBER(seed, "N", 0, INT64_MAX), "seed of the first story (default: 1)"},
     {"explore", "jobs", NUMBER(jobs, "N", 1, 256), "run N processes (default: one per core)"},
@@ -125,7 +126,7 @@ const struct option_row option_rows[] = {
 
     {"new", "servers", TEXT(servers, "HOST,HOST"), "servers for the service, preferred first"},
     {"new,add,replace", "user", TEXT(user, "USER"),
-     "log in as USER: root, sudo user or administrator"},
+     "the login: root, a sudo user or an administrator"},
     {"new", "ssh-port", NUMBER(ssh_port, "N", 1, 65535), "the servers' ssh port (default: 22)"},
     {"new", "winrm-port", NUMBER(winrm_port, "N", 1, 65535), "the WinRM port (default: 5985)"},
     {"new,add,replace", "host-keys", TEXT(host_keys, "LIST"),
