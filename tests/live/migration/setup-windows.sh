@@ -44,9 +44,7 @@ change 'lab.fill(lab.server01, { [M .. "\\Domains\\a.test\\Users\\new.eml"] = "n
         remove(lab.server01, M .. "\\Domains\\a.test\\Users\\7.eml")
     end'
 
-ok "the next run continues to the licence prompt" to_licence
-ok "the output asks for the licence" printed "the licence on server02: you must do this manually"
-ok "migrate asks whether the data come from the share" printed 'Unless Baton sees SmarterMail on server02'
+ok "the next run asks whether the data come from the share" to_share_question server02
 ok "the share has the mail that was added, removed and changed meanwhile" is "$SAME_MAIL" 53
 ok "the last copy was after the stop" is "$COPY_AFTER_STOP" true
 ok "the output confirms that both sides match" printed "53 files with 5370 bytes, the same on both sides"
@@ -78,7 +76,9 @@ server01 $SERVICE\\failoverConfig.xml.before-baton
 server02 $SERVICE\\failoverConfig.xml
 server02 $SERVICE\\failoverConfig.xml.before-baton
 END
-ok "after the licence step, server01 is started again" ends 1 migrate --yes
+ok "the next run asks for the licence" to_prompt "the licence on server02"
+ok "after the licence step, server01 is started again" to_share_question server01
+ok "the next run asks for its licence" to_prompt "the licence on server01"
 ok "server01 serves" serves server01
 ok "server02 is stopped" stopped server02
 change 'lab.server01.ports = { { address = "127.0.0.100", port = 25 }, { address = "0.0.0.0", port = 143 } }
@@ -125,7 +125,7 @@ ok "the dry run changed nothing" is_as "$work/before"
 ok "answering no cancels init" with_person 1 'n\n' init
 ok "and nothing was changed" is_as "$work/before"
 change 'lab.server01.ports = { { address = "0.0.0.0", port = 25 } }'
-ok "an interactive init reaches its preflight" with_person 1 'y\ny\ny\ny\ny\nskip\n' init
+ok "an interactive init reaches its preflight" with_person 1 'y\ny\ny\ny\ny\ny\ny\nskip\n' init
 ok "init has done all steps" steps_are_done
 ok "init has reported that the step is not done" printed "Not done yet: bound to another address: 0.0.0.0:25"
 ok "server01 serves" serves server01
@@ -160,8 +160,8 @@ ok "odd folders: server02 serves" serves server02
 ok "odd folders: paths are rewritten" is 'return at(S .. "\\Service\\domainlist.xml"):gsub("&apos;", "'"'"'") == domainlist(S, "\\")
     and at(S .. "\\Service\\mailconfig.xml"):gsub(("&apos;"):gsub(".", "%0\0"), "'"'"'\0") == mailconfig(S)' true
 ok "odd folders: in JSON" is 'return at(S .. "\\Service\\Settings\\domains.json") == json(S)' true
-ok "odd folders: failoverConfig.xml has the share's path" is 'return at(P .. "\\failoverConfig.xml", lab.server02):find(
-    "<SharedSystemFilesPath>" .. xml(S) .. "\\Service</SharedSystemFilesPath>", 1, true) ~= nil' true
+ok "odd folders: failoverConfig.xml has the share's path" is 'return at(P .. "\\failoverConfig.xml", lab.server02)
+    :gsub("&apos;", "'"'"'"):find("<SharedSystemFilesPath>" .. xml(S) .. "\\Service</SharedSystemFilesPath>", 1, true) ~= nil' true
 ok "odd folders: the undo succeeds" ends 0 migrate --undo --yes
 ok "odd folders: the servers' files are restored exactly" is_as "$work/before.odd.hosts" hosts
 change 'lab.shares[S] = nil
