@@ -826,7 +826,7 @@ function expect.owner(node, when) end
 ---@return ScenarioItem
 function expect.serves(node, when) end
 
---- Expects that Baton can't move the service, for the reason `kind`.
+--- Expects `baton status` to show BLOCKED for the reason `kind`, where "none" means not blocked.
 ---@param kind "split-brain"|"unconfirmed"|"journal"|"frozen"|"epoch"|"ask"|"none"|"any"
 ---@param when? When
 ---@return ScenarioItem

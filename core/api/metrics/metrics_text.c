@@ -542,8 +542,8 @@ static const struct metric {
      "When the last start on the node failed, with its error as a label. Absent once a start has "
      "succeeded there."},
     {"baton_probe_status", PROBE, "gauge", write_probe_status,
-     "1 for the probe's status after its rise and fall thresholds. All 0 if the probe is inactive "
-     "on this node."},
+     "1 if the probe has this status, after its rise and fall thresholds. All 0 if the probe is "
+     "inactive on this node."},
     {"baton_probe_observations_total", PROBE, "counter", write_probe_observations,
      "Probe results by outcome; unknown means that the probe could not be run."},
     {"baton_probe_latency_seconds", PROBE, "histogram", write_probe_latency,
