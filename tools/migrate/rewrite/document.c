@@ -361,6 +361,7 @@ wchar_t token_read_char(enum token_kind kind, const char **at)
 void token_write_char(enum token_kind kind, wchar_t c, FILE *out)
 {
     xmlChar bytes[4];
+    int len = xmlCopyCharMultiByte(bytes, c);
 
     for (int i = 0; kind == TOKEN_TEXT && entities[i].c != 0; i++) {
         if (entities[i].c == c) {
@@ -371,5 +372,5 @@ void token_write_char(enum token_kind kind, wchar_t c, FILE *out)
     if (kind == TOKEN_STRING && (c == '\\' || c == '"')) {
         fputc('\\', out);
     }
-    fwrite(bytes, 1, (size_t)xmlCopyCharMultiByte(bytes, c), out);
+    fwrite(bytes, 1, (size_t)len, out);
 }
