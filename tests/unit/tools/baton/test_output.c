@@ -338,7 +338,7 @@ static const struct {
     {"hooks --config " EXAMPLE,
      "",
      80,
-     {"blocked       the group is blocked until an operator decides",
+     {"blocked       fencing failed, or the group is blocked",
       "reach it or\r\n              its node"}},
     {"complete failover --config " EXAMPLE " l", "", 0, {"licences"}},
     {"complete failover --config=" EXAMPLE " licences --to s", "", 0, {"server01", "server02"}},
