@@ -71,11 +71,10 @@ lab_on server02 sh -ec 'systemctl daemon-reload; systemctl start batond'
 LAB_AT=server02
 require "a local batond adopts the agents" wait_for 60 lab_is_active server02
 # The file system goes between its own monitor action and that of nginx. The repair's status check is then so slow that
-# a periodic one overtakes it.
+# a periodic one overtakes it. The agent itself kills nginx, so that no monitor action that began earlier sees that.
 before_monitor() { lab_on server02 sed -i "1a [ \"\$1\" != monitor ] || $2" "/usr/lib/ocf/resource.d/heartbeat/$1"; }
 before_monitor Filesystem 'findmnt /srv/data >/dev/null || sleep 3'
-before_monitor nginx '! mkdir /run/unmounted 2>/dev/null || umount --lazy /srv/data'
-kill_master server02
+before_monitor nginx '! mkdir /run/unmounted 2>/dev/null || { umount --lazy /srv/data; xargs kill -KILL </run/nginx.pid; }'
 check "... and repairs them" wait_for 90 lab_log_has 'restart in place done' || lab_log
 check "... with the mounts of the machine" is_mounted server02
 check "... so that nginx answers" wait_for 30 answers server02
