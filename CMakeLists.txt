@@ -53,6 +53,8 @@ if(BATON_COVERAGE)
 endif()
 include_directories(core tools)
 add_link_options(-Wl,--as-needed)
+# Otherwise the RUNPATH of a program in the build tree ends in a colon, which stands for the current directory.
+set(CMAKE_BUILD_WITH_INSTALL_RPATH ON)
 
 # The oldest versions are those that tests/tree/old-libraries builds with. pkg-config names one that is too old.
 find_package(PkgConfig REQUIRED)
