@@ -133,6 +133,15 @@ void text_replace_controls(char *text, const char *keep)
     *to = '\0';
 }
 
+bool text_is_plain(const char *word)
+{
+    static const char plain[] =
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789/._:\\@+-";
+    size_t len = strspn(word, plain);
+
+    return len > 0 && word[len] == '\0' && strchr("@+-", word[0]) == NULL && word[len - 1] != '\\';
+}
+
 uint64_t text_hash(uint64_t hash, const char *text)
 {
     for (; text != NULL && *text != '\0'; text++) {

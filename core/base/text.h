@@ -5,6 +5,7 @@
 #ifndef BATON_BASE_TEXT_H
 #define BATON_BASE_TEXT_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -33,6 +34,12 @@ void text_repair_utf8(char *text);
 
 /* Replaces control characters with spaces in place, except the ASCII characters in `keep`. */
 void text_replace_controls(char *text, const char *keep);
+
+/* The rule for all advice and all generated configuration: a server's word enters a command or an
+ * element only if this returns true. A plain word means only itself to sh, PowerShell, XML and Lua,
+ * and is neither an option nor a list. It consists of ASCII letters, digits and `/ . _ : \ @ + -`,
+ * begins with none of the last three, and does not end in a backslash. */
+bool text_is_plain(const char *word);
 
 /* Copies as many whole UTF-8 characters of `text` as fit into `to`. The buffers may overlap. */
 void text_copy(char *to, size_t size, const char *text);

@@ -53,6 +53,26 @@ TEST(no_control_character_reaches_a_terminal)
     }
 }
 
+TEST(a_plain_word_means_only_itself)
+{
+    static const char *const plain[] = {"postgresql@15-main.service",
+                                        "/var/lib/redis",
+                                        "::1",
+                                        "g++",
+                                        "\\\\files\\mail",
+                                        "C:\\Mail"};
+    static const char *const others[] = {"",    "a b", "a\nb", "a,/", "a=b", "$(id)", "a;b",
+                                         "a\"", "a'",  "<a",   "-rf", "@a",  "a\\",   "%PATH%",
+                                         "/*",  "~",   "a`b",  "a&b", "a|b", "\033",  "\u2019"};
+
+    for (size_t i = 0; i < sizeof plain / sizeof plain[0]; i++) {
+        ck_assert_msg(text_is_plain(plain[i]), "%s", plain[i]);
+    }
+    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
+        ck_assert_msg(!text_is_plain(others[i]), "%s", others[i]);
+    }
+}
+
 TEST(repaired_text_is_a_valid_json_string)
 {
     static const unsigned char bytes[] = {0x41, 0x80, 0x8F, 0x90, 0x9F, 0xA0, 0xBF, 0xC1,
