@@ -111,6 +111,7 @@ size_t log_format_line(
         memcpy(text + size - sizeof ellipsis, ellipsis, sizeof ellipsis);
     }
     text_repair_utf8(text);
+    text_replace_controls(text, "");
     return strlen(text);
 }
 

@@ -1,6 +1,8 @@
 /* Starts, times out, completes and cancels the engine's I/O requests; see request.h. */
 #include "live/request.h"
 
+#include "base/text.h"
+
 #include <assert.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -71,7 +73,7 @@ static bool is_overdue(const struct live_request *request, char *why, size_t siz
 static void deliver_result(struct live_request *request, const struct world_result *result)
 {
     struct world_result full = *result;
-    char why[100];
+    char why[100], detail[BATON_ERROR_TEXT_MAX];
 
     if (is_overdue(request, why, sizeof why)) {
         full = (struct world_result){.outcome = WORLD_UNKNOWN, .code = -1, .detail = why};
@@ -79,7 +81,9 @@ static void deliver_result(struct live_request *request, const struct world_resu
     if (full.latency_us == 0) {
         full.latency_us = live_uptime_us() - request->began_us;
     }
-    full.detail = full.detail != NULL ? full.detail : "";
+    text_copy(detail, sizeof detail, full.detail != NULL ? full.detail : "");
+    text_replace_controls(detail, ""); /* It may quote a server or a hook. */
+    full.detail = detail;
     full.out = full.out != NULL ? full.out : "";
     full.err = full.err != NULL ? full.err : "";
     unregister_request(request);

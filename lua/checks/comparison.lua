@@ -29,13 +29,13 @@ local function make_fetcher(script, ...)
 end
 
 -- Returns the commands that give a user or group (`kind`) the ID `id`. `own_id` is nil if the account is missing.
-local function format_account_advice(kind, name, id, own_id)
+local function advise_on_account(kind, name, id, own_id)
     local option = kind == "user" and "u" or "g"
     if not own_id then
-        return ("%sadd -%s %s %s"):format(kind, option, id, name)
+        return { "%sadd -%s %s %s", kind, option, id, name }
     end
-    return ("%smod -%s %s %s, then correct the owner of what this lists: find / -xdev -%sid %s")
-        :format(kind, option, id, name, option, own_id)
+    return { "%smod -%s %s %s, then correct the owner of what this lists: find / -xdev -%sid %s",
+        kind, option, id, name, option, own_id }
 end
 
 local function compare_accounts(own, wanted, node, active)
@@ -46,14 +46,14 @@ local function compare_accounts(own, wanted, node, active)
                 local here = own_id and "ID " .. own_id or "is missing"
                 local problem = ("the %s %s has ID %s on %s, but %s here, so the service could not use its data")
                     :format(kind, name, id, active.name, here)
-                return problem, ("on %s: %s"):format(node.name, format_account_advice(kind, name, id, own_id))
+                return problem, { "on %s: %s", node.name, advise_on_account(kind, name, id, own_id) }
             end
         end
     end
 end
 
 local function compare_software(own, wanted, node, active)
-    local same_version = ("install the same version on %s and %s"):format(node.name, active.name)
+    local same_version = { "install the same version on %s and %s", node.name, active.name }
     for name, version in pairs(wanted.package) do
         if own.package[name] and own.package[name] ~= version then
             return ("%s has version %s here, but %s on %s"):format(name, own.package[name], version, active.name),
@@ -63,7 +63,7 @@ local function compare_software(own, wanted, node, active)
     for name, sum in pairs(wanted.unit) do
         if own.unit[name] ~= sum then
             return ("the files of the unit %s differ from those on %s"):format(name, active.name),
-                ("compare on both: systemctl cat %s. Put what must differ into an EnvironmentFile"):format(name)
+                { "compare on both: systemctl cat %s. Put what must differ into an EnvironmentFile", name }
         end
     end
     for path, sum in pairs(wanted.program) do

@@ -1,6 +1,7 @@
 --- The check for units outside the group that depend on its units. systemd stops them with the service, or the permit
 --- bars them, and nothing starts them again.
 
+local advice_text  = require "advice_text"
 local permit       = require "permit"
 local remote       = require "remote"
 local tables       = require "tables"
@@ -58,20 +59,20 @@ local function parse_outputs(outputs, is_required)
     return found
 end
 
-local function format_advice(found)
+local function make_advice(found)
     local parts = {}
     for _, place in ipairs(PLACES) do
         local lines = {}
         for _, one in ipairs(found) do
             if one.place == place.name then
-                table.insert(lines, place.line:format(one.unit))
+                table.insert(lines, { place.line, one.unit })
             end
         end
         if #lines > 0 then
-            table.insert(parts, place.text .. " " .. table.concat(lines, " "))
+            table.insert(parts, { place.text .. " %s", advice_text.join(lines, " ") })
         end
     end
-    return ("add %s Then: baton reload"):format(table.concat(parts, " and "))
+    return { "add %s Then: baton reload", advice_text.join(parts, " and ") }
 end
 
 -- Returns the detail and the advice of the failed check.
@@ -89,7 +90,7 @@ local function describe(found)
     if #shown < #found then
         names = ("%s and %d more"):format(names, #found - #shown)
     end
-    return ("Baton leaves %s stopped after a restart or a move"):format(names), format_advice(shown)
+    return ("Baton leaves %s stopped after a restart or a move"):format(names), make_advice(shown)
 end
 
 --- Returns the check, or nil if the group has no units. It has one result for all nodes, since one edit corrects them.

@@ -2,6 +2,7 @@
 ---
 --- A finding is a path, which includes everything below it, or a kind and a port, such as `address:80`.
 
+local advice_text    = require "advice_text"
 local setting_values = require "setting_values"
 local tables         = require "tables"
 
@@ -32,16 +33,16 @@ function findings.is_accepted(finding)
 end
 
 --- Returns the advice of a check, followed by how to accept its findings instead.
----@param advice string
+---@param advice Advice
 ---@param found string[]
----@return string
-function findings.format_advice(advice, found)
-    local accepted = findings.list_accepted()
-    local how = ('add <set name="accepted" value="%s"/> to the group\'s <policy>'):format(table.concat(found, ","))
-    if accepted[1] then
-        how = ("add %s to the setting accepted"):format(table.concat(found, ","))
+---@return Advice
+function findings.extend_advice(advice, found)
+    local list = advice_text.join(found, ",")
+    local how = { 'add <set name="accepted" value="%s"/> to the group\'s <policy>', list }
+    if findings.list_accepted()[1] then
+        how = { "add %s to the setting accepted", list }
     end
-    return ("%s. If that is as intended, %s, and run: baton reload"):format(advice, how)
+    return { "%s. If that is as intended, %s, and run: baton reload", advice, how }
 end
 
 return findings

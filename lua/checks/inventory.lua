@@ -10,6 +10,8 @@ local inventory = {}
 
 local REPORT = script_file "inventory/mask.sh" .. "\n" .. script_file "inventory/report.sh"
 
+local READERS = { "find", "grep", "setpriv", "sha256sum" }
+
 local NAMED_MAX = 4 -- differences; more would not fit into a check's detail
 local INVALID   = 3 -- the exit code of a script that finds nothing valid to list
 local TIMEOUT   = 25 -- seconds for one script
@@ -18,7 +20,7 @@ local TIMEOUT   = 25 -- seconds for one script
 ---@field name string
 ---@field title string
 ---@field advice? string
----@field explain? fun(pair: InventoryPair, detail: string): string, string  returns a fuller detail, and the advice
+---@field explain? fun(pair: InventoryPair, detail: string): string, Advice  returns a fuller detail, and the advice
 ---@field script string  defines the shell function list_entries
 ---@field arguments? string[]  for that function
 ---@field required? string[]  the topics that must exist
@@ -30,10 +32,10 @@ local TIMEOUT   = 25 -- seconds for one script
 ---@field node Node  the standby
 ---@field active Node
 ---@field own_names string  for mask.sh
----@field found { topic: string, key: string?, is_on_active: boolean }[]  the differences that are named
+---@field found { topic: string, key: string? }[]  the differences that are named
 
--- Returns checksums by name: of all topics, of the buckets of `topic`, or of the keys in `buckets`. Returns nil and the
--- result if the script fails.
+-- Returns checksums by name: of all topics, of the buckets of `topic`, or of the keys in `buckets`; nil if the script
+-- fails. Also returns its result.
 local function fetch_sums(spec, node, own_names, topic, buckets)
     local arguments = spec.arguments or {}
     local result
@@ -50,7 +52,7 @@ local function fetch_sums(spec, node, own_names, topic, buckets)
     for name, sum in result.out:gmatch "([^\t\r\n]+)\t(%x+)" do
         sums[name] = sum
     end
-    return sums
+    return sums, result
 end
 
 -- Returns the first few names whose values differ.
@@ -89,7 +91,7 @@ end
 
 local function describe_entry(pair, topic, key, own, wanted)
     local name = key or topic
-    table.insert(pair.found, { topic = topic, key = key, is_on_active = wanted[name] ~= nil })
+    table.insert(pair.found, { topic = topic, key = key })
     if not own[name] then
         return ("%s is only on %s"):format(name, pair.active.name)
     elseif not wanted[name] then
@@ -125,18 +127,29 @@ local function describe_keys(pair, topic)
     return ("%s: %s"):format(topic, table.concat(texts, ", "))
 end
 
+-- The scripts read a file with the rights of the user who controls its path, and those may not suffice.
+local function describe_unread_file(node, result)
+    for line in result.err:gmatch "[^\n]+" do
+        if tables.find(READERS, function(program) return line:find(program .. ":") end) then
+            return ("on %s, Baton can't read all with the rights of the directory's owner: %s"):format(node.name, line)
+        end
+    end
+end
+
 local function compare(spec, node, active)
     local own_names, why = fetch_own_names(spec, { node, active })
     if not own_names then
         return nil, why
     end
-    local sums = {}
+    local sums, unread = {}, nil
     for i, server in ipairs { node, active } do
         local result
         sums[i], result = fetch_sums(spec, server, own_names)
-        if result and result.code == INVALID then
+        if sums[i] then
+            unread = unread or describe_unread_file(server, result)
+        elseif result.code == INVALID then
             return false, ("on %s, %s"):format(server.name, remote.format_error(result))
-        elseif result then
+        else
             return nil, ("can't inspect %s: %s"):format(server.name, remote.format_error(result))
         end
     end
@@ -158,7 +171,9 @@ local function compare(spec, node, active)
     if texts[1] and spec.explain then
         return false, spec.explain(pair, table.concat(texts, "; "))
     elseif texts[1] then
-        return false, table.concat(texts, "; "), spec.advice
+        return false, table.concat(texts, "; ")
+    elseif unread then
+        return "skipped", unread
     end
     return true, "as on " .. active.name
 end
@@ -167,7 +182,7 @@ end
 ---@param spec InventorySpec
 ---@return Check
 function inventory.make_check(spec)
-    return check { name = spec.name, title = spec.title, timeout = 240, run = function(node)
+    return check { name = spec.name, title = spec.title, advice = spec.advice, timeout = 240, run = function(node)
         local active = assembled.find_active_node()
         if node == active then
             return true, "the other servers are compared with this one"

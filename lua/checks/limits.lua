@@ -99,8 +99,8 @@ local function check_postfix_rates(node, found, per_second)
         local limit = tonumber(found[name]) or 0
         if limit > 0 and limit < needed and limits.is_in_networks(found.client, exceptions) == false then
             return ("Postfix's %s is %d in %d s, but the health probes need %d"):format(name, limit, seconds, needed),
-                ("on %s: add %s to smtpd_client_event_limit_exceptions in main.cf, then postfix reload")
-                    :format(node.name, found.client)
+                { "on %s: add %s to smtpd_client_event_limit_exceptions in main.cf, then postfix reload",
+                    node.name, found.client }
         end
     end
 end
@@ -123,8 +123,8 @@ local function check_fail2ban(node, found, filter_text, victims)
     for jail, ignored in result.out:gmatch "jail (%S+)([^\n]*)" do
         if limits.is_in_networks(found.client, ignored) == false then
             return ("fail2ban's jail %s bans %s"):format(jail, victims),
-                ("on %s: add %s to ignoreip in /etc/fail2ban/jail.local, then fail2ban-client reload")
-                    :format(node.name, found.client)
+                { "on %s: add %s to ignoreip in /etc/fail2ban/jail.local, then fail2ban-client reload",
+                    node.name, found.client }
         end
     end
 end

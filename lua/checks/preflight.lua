@@ -3,6 +3,7 @@
 --- A policy's own check replaces the built-in check of the same name. Baton itself adds the checks that need no node:
 --- how an unreachable server is handled, and when the last drill ran.
 
+local advice_text    = require "advice_text"
 local assembled      = require "assembled"
 local autostart      = require "autostart"
 local comparison     = require "comparison"
@@ -41,12 +42,12 @@ local servers = {
     end,
 }
 
-local function format_login_advice(node)
+local function advise_on_login(node)
     if node.transport == "ssh" then
-        return ("on the controller, as batond's user: ssh %s true (with the user, port and key of <ssh>) must exit "
-            .. "with 0 and not prompt"):format(node.address)
+        return { "on the controller, as batond's user: ssh %s true (with the user, port and key of <ssh>) must exit "
+            .. "with 0 and not prompt", node.address }
     end
-    return "see batond's log"
+    return { "see batond's log" }
 end
 
 -- This check opens a new ssh connection, because an open one survives the removal or expiry of its key.
@@ -60,26 +61,34 @@ local reached = {
         if result.ok then
             return true, ("a command ran in %d ms"):format(math.floor(result.latency * 1000 + 0.5))
         end
-        return false, remote.format_error(result), format_login_advice(node)
+        return false, remote.format_error(result), advise_on_login(node)
     end,
 }
 
 local login = { name = "login", title = "the WinRM or ssh port is open", run = windows_login.check_ports }
 
-local ADVICE = script_file "preflight/advice.sh"
+local TOOLS = script_file "preflight/tools.sh"
 
--- Returns advice with the command that sets the clock or installs a package on this node's system, or `fallback`.
-local function fetch_advice(node, subject, fallback)
-    local result = node:exec { command = remote.shell(ADVICE, subject), timeout = 5 }
-    local command = result.ok and result.out:match "^[%w &-]+"
-    return ("on %s: %s"):format(node.name, command or fallback)
+local INSTALL_COMMANDS = { apt = "apt install %s", dnf = "dnf install %s", yum = "yum install %s",
+    zypper = "zypper install %s", apk = "apk add %s", pacman = "pacman -S %s" }
+
+-- Returns the name of the node's package manager or time service, or "". Waits.
+local function find_tool(node, subject)
+    local result = node:exec { command = remote.shell(TOOLS, subject), timeout = 5 }
+    return result.ok and result.out:match "%S+" or ""
 end
 
-local function format_clock_advice(node)
+local function advise_on_clock(node)
     if remote.is_windows(node) then
-        return ("on %s: w32tm /resync /force; w32tm /query /status shows its time source"):format(node.name)
+        return { "on %s: w32tm /resync /force; w32tm /query /status shows its time source", node.name }
     end
-    return fetch_advice(node, "clock", "install a time service, such as chrony")
+    local tool = find_tool(node, "clock")
+    if tool == "chronyc" then
+        return { "on %s: chronyc makestep", node.name }
+    elseif tool:find "^ntp%l*$" or tool == "systemd-timesyncd" then
+        return { "on %s: systemctl enable %s && systemctl restart %s", node.name, tool, tool }
+    end
+    return { "on %s: install a time service, such as chrony", node.name }
 end
 
 -- Returns true if the daemon runs this probe, and it has passed the last time. A check need not repeat it then.
@@ -109,7 +118,7 @@ local function make_clock_check(spec, tools)
             end
             local ok, detail = tools.clock({ max_skew = max_skew, timeout = 20 }, node)
             if ok == false then
-                return false, detail, format_clock_advice(node)
+                return false, detail, advise_on_clock(node)
             end
             return ok, detail
         end,
@@ -118,18 +127,18 @@ end
 
 -- ---- The share ---------------------------------------------------------------------------------
 
-local function format_share_advice(node, detail)
+local function advise_on_share(node, detail)
     if remote.is_windows(node) then
-        return ("on %s: Test-Path '%s'; give the user= of <share> Modify on share and folder")
-            :format(node.name, group.share)
+        return { "on %s: Test-Path '%s'; give the user= of <share> Modify on share and folder",
+            node.name, { group.share } }
     end
     if tostring(detail):find "Permission denied" then
-        return ("let Baton's login on %s create files in %s; with root_squash, give the service's user a "
-            .. "directory there"):format(node.name, group.share)
+        return { "let Baton's login on %s create files in %s; with root_squash, give the service's user a "
+            .. "directory there", node.name, { group.share } }
     elseif tostring(detail):find "No space" or tostring(detail):find "quota" then
-        return "free some space on the share"
+        return { "free some space on the share" }
     end
-    return ("on %s: findmnt %s; if it is not there: mount %s"):format(node.name, group.share, group.share)
+    return { "on %s: findmnt %s; if it is not there: mount %s", node.name, { group.share }, { group.share } }
 end
 
 -- Returns the policy's probe of the group's share and its name, or nil.
@@ -160,7 +169,7 @@ local function make_share_check(spec, tools)
             if ok then
                 return true, group.share
             elseif ok == false then
-                return false, detail, format_share_advice(node, detail)
+                return false, detail, advise_on_share(node, detail)
             end
             return nil, detail
         end,
@@ -229,7 +238,7 @@ local same_share = {
     run = function()
         local first = group.nodes[1]
         local token = tostring((1 << 53) + random(1 << 53))
-        local advice = ("compare what is mounted as %s on %s"):format(group.share, format_node_names(group.nodes))
+        local advice = { "compare what is mounted as %s on %s", { group.share }, { format_node_names(group.nodes) } }
         local written = cross_platform.run(first, 20, PUT, WIN_PUT, group.share, token)
         if not written.ok then
             return nil, ("%s can't write to the share: %s"):format(first.name, remote.format_error(written)), advice
@@ -276,7 +285,7 @@ local addresses = {
             if owner[node.address] then
                 return false, ("%s is the address of %s and of %s")
                     :format(node.address, node.name, owner[node.address]),
-                    "give each server and the group an address of its own: address= of <node>, ip= of <address>"
+                    { "give each server and the group an address of its own: address= of <node>, ip= of <address>" }
             end
             owner[node.address] = node.name
         end
@@ -302,7 +311,8 @@ local announced = {
                 local ok, detail = remote.to_yes_no(result,
                     NO, { yes = "", no = ("neither perl nor %s is installed"):format(tool) })
                 if ok == false then
-                    return false, detail, fetch_advice(node, "perl", "install perl")
+                    local command = INSTALL_COMMANDS[find_tool(node, "packages")] or "install %s"
+                    return false, detail, { "on %s: " .. command, node.name, "perl" }
                 elseif ok == nil then
                     return nil, detail
                 end
@@ -354,9 +364,10 @@ local function find_source_problem(node, floating, listing)
             local is_inside = have_same_prefix(number, other.number, other.length)
             local advised_length = is_inside and other.length or 32
             return ("%s overlaps the network of %s/%d"):format(floating.cidr, ip, other.length),
-                ('write ip="%s/%d" in <address>'):format(floating.ip, advised_length)
+                { 'write ip="%s/%d" in <address>', floating.ip, advised_length }
         elseif overlaps and is_first and ip == node.address then
-            return ("%s was added before %s"):format(floating.ip, ip), "move the group away and back: baton failover"
+            return ("%s was added before %s"):format(floating.ip, ip),
+                { "move the group away and back: baton failover" }
         end
     end
 end
@@ -394,20 +405,20 @@ local function check_interface(node, one)
         return remote.to_unknown(result)
     elseif down then
         return false, ("the link of %s is down"):format(down),
-            ("on %s: ip link set %s up, and check the cable"):format(node.name, down)
+            { "on %s: ip link set %s up, and check the cable", node.name, down }
     elseif result.out:find "^no interface" and one.interface then
         return false, ("there is no interface %s for %s"):format(one.interface, one.ip),
-            ("on %s: ip link; correct interface= of <address>"):format(node.name)
+            { "on %s: ip link; correct interface= of <address>", node.name }
     elseif result.out:find "^no interface" then
         return false, "no interface is in the subnet of " .. one.ip,
-            ("on %s: ip address; give the server an address there, or <address> an interface="):format(node.name)
+            { "on %s: ip address; give the server an address there, or <address> an interface=", node.name }
     elseif not (one.interface and one.ip:find ":") then
         return true
     end
     result = remote.query_server(node, { command = { "sh", "-c", HAS_IPV6, "sh", one.interface }, timeout = 20 })
     local ok, detail = remote.to_yes_no(result, NO,
         { no = ("IPv6 is off on %s, the interface for %s"):format(one.interface, one.ip) })
-    return ok, detail, ("on %s: sysctl net/ipv6/conf/%s/disable_ipv6=0"):format(node.name, one.interface)
+    return ok, detail, { "on %s: sysctl net/ipv6/conf/%s/disable_ipv6=0", node.name, one.interface }
 end
 
 -- The preflight check that a server can add each floating address; otherwise the service can't start there.
@@ -428,9 +439,10 @@ local HOLDERS = script_file "preflight/holders.sh"
 
 local function describe_holder(ip, file, unit)
     if unit == "" then
-        return ("%s adds %s at boot"):format(file, ip), "remove the address from " .. file
+        return ("%s adds %s at boot"):format(file, ip), { "remove the address from %s", file }
     end
-    return ("%s is enabled or running, and has %s in %s"):format(unit, ip, file), "systemctl disable --now " .. unit
+    return ("%s is enabled or running, and has %s in %s"):format(unit, ip, file),
+        { "systemctl disable --now %s", unit }
 end
 
 -- Whatever else adds a floating address puts it on two servers, perhaps only at a boot weeks later.
@@ -455,7 +467,7 @@ local other_holders = {
             return true, "no other cluster software, and no network file"
         end
         return false, table.concat(texts, "; "),
-            findings.format_advice(("on %s: %s"):format(node.name, table.concat(advice, "; ")), files)
+            findings.extend_advice({ "on %s: %s", node.name, advice_text.join(advice, "; ") }, files)
     end,
 }
 
@@ -467,6 +479,14 @@ local function list_systemd_units(spec)
 end
 
 local ESCAPES = script_file "preflight/escapes.sh"
+
+local ESCAPE_CURES = {
+    setting = "remove that setting",
+    port = "give the resource a port, so Baton can see them",
+    alias = "name the unit %s in the configuration",
+    dependency = "remove that dependency",
+    daemon = "make %s a resource of this group and of no other, or enable it if it may run on all servers",
+}
 
 -- Wraps a check so that it returns its last pass again while the units are unchanged. Returns the check.
 local function remember_pass(list, item)
@@ -516,7 +536,7 @@ local function make_cgroup_check(spec)
                 if has_own_port and owner_of_port[r.port] then
                     return false, ("the requirement %s has port %d too, so Baton can't see %s running outside systemd")
                         :format(owner_of_port[r.port], r.port, r.name),
-                        'use different ports, or accept that with shared-port="true"'
+                        { 'use different ports, or accept that with shared-port="true"' }
                 end
 
                 local result = node:exec { timeout = 20,
@@ -525,8 +545,8 @@ local function make_cgroup_check(spec)
                 if not result.ok then
                     return remote.to_unknown(result)
                 elseif result.out ~= "" then
-                    local problem, advice = result.out:match "^([^\n]*)\n?([^\n]*)"
-                    return false, problem, advice
+                    local problem, cure, unit = result.out:match "^([^\n]*)\n?(%S*) ?([^\n]*)"
+                    return false, problem, ESCAPE_CURES[cure] and { ESCAPE_CURES[cure], unit }
                 end
             end
             return true
@@ -696,8 +716,8 @@ local function check_probes(list, node)
             table.insert(unknown, problem)
         end
     end
-    local advice = "if the service has finished starting and works, the probe is wrong: correct its port, path or "
-        .. "host in the configuration"
+    local advice = { "if the service has finished starting and works, the probe is wrong: correct its port, path or "
+        .. "host in the configuration" }
     if #failed > 0 then
         return false, table.concat(failed, "; "), advice
     elseif #unknown > 0 then

@@ -1,5 +1,6 @@
 --- The readiness checks that look at the running service: its open files, its listeners and its certificates.
 
+local advice_text  = require "advice_text"
 local assembled    = require "assembled"
 local findings     = require "findings"
 local remote       = require "remote"
@@ -84,10 +85,10 @@ local function check_mounts(list, active)
     if not left[1] then
         return true, "on " .. active.name
     end
-    local advice = 'after the disk, add for each an <ocf name="…" agent="Filesystem"> that sets device (the directory '
-        .. 'on the disk), directory, fstype "none" and options "bind"'
+    local advice = { 'after the disk, add for each an <ocf name="…" agent="Filesystem"> that sets device (the '
+        .. 'directory on the disk), directory, fstype "none" and options "bind"' }
     return false, ("%s also has the disk mounted on %s, but a move would not mount that")
-        :format(active.name, table.concat(left, ", ")), findings.format_advice(advice, left)
+        :format(active.name, table.concat(left, ", ")), findings.extend_advice(advice, left)
 end
 
 local function check_data(list, services, active)
@@ -111,10 +112,10 @@ local function check_data(list, services, active)
         names = names .. " and more"
     end
     local places = list_places(files)
-    local advice = ("move %s to %s, and configure that on all servers")
-        :format(table.concat(places, ", "), storage[1] or 'a shared disk or a share (<share path="…"/> in the group)')
+    local advice = { "move %s to %s, and configure that on all servers", advice_text.join(places, ", "),
+        { storage[1] or 'a shared disk or a share (<share path="…"/> in the group)' } }
     return false, ("a move would leave behind what the service writes on %s: %s"):format(active.name, names),
-        findings.format_advice(advice, places)
+        findings.extend_advice(advice, places)
 end
 
 local DATABASES = tables.to_set { "postgresql", "mariadb", "mysql", "mysqld" }
@@ -130,10 +131,10 @@ local function check_replica(r, node)
     elseif result.out == "" or findings.is_accepted(finding) then
         return true
     end
-    local advice = "use a tool for replication, such as Patroni, or give the servers one disk"
+    local advice = { "use a tool for replication, such as Patroni, or give the servers one disk" }
     local sign = result.out:match "[^\n]*"
     return false, ("the database is a read-only replica (%s), and Baton promotes none"):format(sign),
-        findings.format_advice(advice, { finding })
+        findings.extend_advice(advice, { finding })
 end
 
 -- ---- The floating address ----------------------------------------------------------------------
@@ -215,10 +216,10 @@ local function find_foreign_address(services, active)
             and node:exec { command = remote.shell(FOREIGN, table.unpack(tables.list_keys(ports))), timeout = 25 }
         local ip, file = (result and result.ok and result.out or ""):match "(%S+) ([^\n]+)"
         if ports[ip] then
-            local advice = ('add %s to <address ip="…"/> of the group, or let %s listen on its own address')
-                :format(ip, node.name)
+            local advice = { 'add %s to <address ip="…"/> of the group, or let %s listen on its own address',
+                ip, node.name }
             return ("the service listens on %s, which stays on %s in a move, but %s on %s needs it too")
-                :format(ip, active.name, file, node.name), findings.format_advice(advice, { "address:" .. ports[ip] })
+                :format(ip, active.name, file, node.name), findings.extend_advice(advice, { "address:" .. ports[ip] })
         end
     end
 end
@@ -244,7 +245,7 @@ local function find_deaf_standby(r, active)
         if sockets[1] and not (tables.find(sockets, is_open) or findings.is_accepted("address:" .. r.port)) then
             return ("on %s, %s listens on port %d only at %s, and may not answer at the floating address after a move")
                 :format(node.name, r.name, r.port, sockets[1].address),
-                findings.format_advice(RESTART_ADVICE:format(r.name, r.unit), { "address:" .. r.port })
+                findings.extend_advice({ RESTART_ADVICE, r.name, r.unit }, { "address:" .. r.port })
         end
     end
 end
@@ -256,12 +257,12 @@ local function check_address(services, active)
         if port == nil then
             unknown = r
         elseif port and not findings.is_accepted("address:" .. port) then
-            local advice = ("let %s listen on all addresses on each server, open the firewall, and restart it")
-                :format(r.name)
-            advice = r.is_required and r.unit and RESTART_ADVICE:format(r.name, r.unit) or advice
+            local advice = { "let %s listen on all addresses on each server, open the firewall, and restart it",
+                r.name }
+            advice = r.is_required and r.unit and { RESTART_ADVICE, r.name, r.unit } or advice
             return false, ("%s answers on port %d of %s, but not at the floating address %s")
                 :format(r.name, port, active.name, group.addresses[1].ip),
-                findings.format_advice(advice, { "address:" .. port })
+                findings.extend_advice(advice, { "address:" .. port })
         end
     end
     local finding, advice = find_foreign_address(services, active)
@@ -291,9 +292,9 @@ local function check_firewall(services, active, node)
             if not login.ok then
                 return remote.to_unknown(login)
             end
-            local advice = ("open TCP port %d in the firewall of %s"):format(r.port, node.name)
+            local advice = { "open TCP port %d in the firewall of %s", r.port, node.name }
             return false, ("a firewall blocks port %d, which is open on %s"):format(r.port, active.name),
-                findings.format_advice(advice, { finding })
+                findings.extend_advice(advice, { finding })
         elseif is_filtered then
             hidden_port = r.port
         end
@@ -427,8 +428,8 @@ local function check_certificates(list, services, node, has_address)
         table.insert(texts, ("the certificate on port %s %s"):format(table.concat(ports, ", "), problem))
     end
     if #found > 0 then
-        local advice = ("install the renewed certificate on %s, and reload the service there"):format(node.name)
-        return false, table.concat(texts, "; "), findings.format_advice(advice, found)
+        local advice = { "install the renewed certificate on %s, and reload the service there", node.name }
+        return false, table.concat(texts, "; "), findings.extend_advice(advice, found)
     elseif #valid == 0 and (expects_certificate or uses_tls_elsewhere(list, services, node)) then
         return "skipped", "no port shows the controller a certificate here"
     elseif #valid == 0 then

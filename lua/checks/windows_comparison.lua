@@ -151,7 +151,7 @@ local function compare_facts(own, wanted, node, active)
         if not found or not is_same_fact(found, fact) then
             local here = found and found.value or "missing"
             return ("%s is %s here, but %s on %s"):format(fact.what, here, fact.value, active.name),
-                ("on %s: %s"):format(node.name, fact.advice)
+                { "on %s: %s", node.name, { fact.advice } }
         end
     end
 end

@@ -39,7 +39,7 @@ end
 ---@param node Node
 ---@return boolean open  the configured port is open
 ---@return string detail  the state of each port
----@return string? advice
+---@return Advice? advice
 function windows_login.check_ports(node)
     local port, other_port = table.unpack(windows.login_ports(node))
     local endpoints = { table.unpack(ENDPOINTS) }
@@ -60,7 +60,7 @@ function windows_login.check_ports(node)
         return true, table.concat(words, ", ")
     end
     return false, table.concat(words, ", "),
-        ("on %s, in an elevated PowerShell: %s"):format(node.name, format_port_advice(node, port, states[port]))
+        { "on %s, in an elevated PowerShell: %s", node.name, { format_port_advice(node, port, states[port]) } }
 end
 
 local ACCOUNT = script_file "windows/account.ps1"
@@ -78,7 +78,7 @@ local UAC_OFF = "New-ItemProperty HKLM:\\SOFTWARE\\Microsoft\\Windows\\CurrentVe
 ---@param node Node
 ---@return boolean passed
 ---@return string detail  the authentication method, account and PowerShell version, or the error
----@return string? advice
+---@return Advice? advice
 function windows_login.check_login(node)
     local result = powershell.run(node, { timeout = 65, fresh = true, per_server = true, max_age = 600 }, ACCOUNT)
     local account, version = result.out:match "^([^\r\n]*)%s+([^\r\n]*)"
@@ -88,17 +88,17 @@ function windows_login.check_login(node)
     local lacks_rights = result.code == NOT_ADMINISTRATOR or result.code == FILTERED_BY_UAC
     if result.failed and lacks_rights then
         local problem = account .. " is not an administrator"
-        local command = "Add-LocalGroupMember -SID S-1-5-32-544 -Member " .. powershell.quote(account)
+        local command = { "Add-LocalGroupMember -SID S-1-5-32-544 -Member '%s'", account }
         if result.code == FILTERED_BY_UAC then
             problem = problem .. " at a remote login: UAC filters local accounts"
-            command = UAC_OFF .. "; if the account is not an administrator at all: " .. command
+            command = { UAC_OFF .. "; if the account is not an administrator at all: %s", command }
         end
-        return false, problem, ("on %s, in an elevated PowerShell: %s"):format(node.name, command)
+        return false, problem, { "on %s, in an elevated PowerShell: %s", node.name, command }
     end
     -- WinRM usually refuses an account that UAC filters before any script runs.
     if result.unknown and result.code == ACCOUNT_REFUSED then
-        return false, result.detail, ("if it is a local account and an administrator already, UAC filters it. On %s, "
-            .. "in an elevated PowerShell: %s"):format(node.name, UAC_OFF)
+        return false, result.detail, { "if it is a local account and an administrator already, UAC filters it. On %s, "
+            .. "in an elevated PowerShell: %s", node.name, { UAC_OFF } }
     end
     return false, result.detail
 end

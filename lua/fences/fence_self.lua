@@ -77,7 +77,7 @@ local function check_controller_node(node)
         end
     end
     return false, "the preferred node is the controller's own machine, so there is no failover if it dies",
-        'run batond on the standby, or swap the priorities; see "Two machines" in baton-fencing(7)'
+        { 'run batond on the standby, or swap the priorities; see "Two machines" in baton-fencing(7)' }
 end
 
 local function make_check(fence)

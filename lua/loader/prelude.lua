@@ -23,10 +23,12 @@ sleep = core.keep_caller(function(seconds)
     core.wait("sleep", { timeout = seconds })
 end)
 
+local advice_text   = require "advice_text"
 local remote        = require "remote"
 local script_values = require "script_values"
 
 script_values.bind(core)
+advice_text.host = core
 
 local function to_exec_request(fields, node)
     if type(fields) == "table" and not getmetatable(fields) and type(fields.command) == "string" then
@@ -365,11 +367,12 @@ end
 local CHECK_SKIPPED = 1 -- as in controller/readiness.c
 
 local function run_check(c, node)
-    local value, detail, more = c.run(get_node_argument(c, node, "each"))
+    local value, detail, advice = c.run(get_node_argument(c, node, "each"))
     if value == "skipped" then
         return true, "not checked: " .. tostring(detail), CHECK_SKIPPED
     end
-    local result, text, advice = normalise_step_result(value, detail, more)
+    local result, text = script_values.normalise(value, detail)
+    advice = advice and advice_text.format(advice)
     if result ~= true then
         advice = advice or c.advice
     end
@@ -382,7 +385,8 @@ local function describe_step(s, node)
         core.reject_result(("the plan function of step %s must return a list of lines, not a %s")
             :format(s.name, type(lines)))
     end
-    return true, nil, table.concat(lines, "\n")
+    local text = table.concat(lines, "\0"):gsub("[\r\n]", " ") -- A file's name must not begin a line.
+    return true, nil, (text:gsub("\0", "\n"))
 end
 
 -- Runs a step of `baton init` or `baton migrate`. A step that returns nothing has succeeded.

@@ -7,7 +7,7 @@ local remote       = require "remote"
 
 local mail_checks = {}
 
-local COMMON    = script_file "mail/common.sh" .. "\n"
+local COMMON    = script_file "remote/find_owner.sh" .. "\n" .. script_file "mail/common.sh" .. "\n"
 local NAMES     = script_file "inventory/names.sh" .. "\n" .. script_file "mail/names.sh"
 local POSTFIX   = script_file "mail/postfix.sh"
 local DOVECOT   = script_file "mail/dovecot.sh"
@@ -23,8 +23,8 @@ local function check_mailboxes(prefix, node)
     local setting, path = ("\n" .. result.out):match "\nlocal\t([^\t]+)\t([^\n]+)"
     if setting then
         return false, ("%s keeps mail in %s, which is not on the share %s"):format(setting, path, group.share),
-            ("on %s: move the mail to %s, and change that setting; see baton-floating-ip(7)")
-                :format(node.name, group.share)
+            { "on %s: move the mail to %s, and change that setting; see baton-floating-ip(7)",
+                node.name, { group.share } }
     elseif result.out == "" then
         return "skipped", "the configuration files name no directory"
     end
@@ -49,8 +49,8 @@ local function check_recipient(prefix, options, node)
     end
     local result = mail { proto = "smtp", host = node.address, port = options.port, recipient = recipient,
         timeout = 5, response_timeout = 30 }
-    local advice = ("on %s: see the mail log, and correct the table or the account; or set another recipient")
-        :format(node.name)
+    local advice = { "on %s: see the mail log, and correct the table or the account; or set another recipient",
+        node.name }
     if result.failed and (result.code or 0) >= 400 then
         return false, ("%s: %s"):format(recipient, result.detail), advice
     elseif not result.ok then -- A cold standby does not answer. If another node does not, its SMTP probe fails.

@@ -49,18 +49,18 @@ local function advise_on_binding(node, interface)
         table.insert(bound, name)
     end
     if result.failed or #bound == 0 then
-        return ("on %s: Install-WindowsFeature NLB, RSAT-NLB; then add the server to the cluster"):format(node.name)
+        return { "on %s: Install-WindowsFeature NLB, RSAT-NLB; then add the server to the cluster", node.name }
     elseif interface == ONLY_INTERFACE and #bound == 1 then
         return nil
     end
-    return ('name this group\'s interface in the configuration: <set name="interface" value="%s"/> of the policy, or '
-        .. "interface= of <nlb>"):format(bound[1])
+    return { 'name this group\'s interface in the configuration: <set name="interface" value="%s"/> of the policy, or '
+        .. "interface= of <nlb>", bound[1] }
 end
 
 local function check_ready(r, node)
     local state, detail = resource.await_status(r, node)
     if UNREADY[state] then
-        return false, UNREADY[state][1], ("on %s: %s"):format(node.name, UNREADY[state][2])
+        return false, UNREADY[state][1], { "on %s: %s", node.name, { UNREADY[state][2] } }
     elseif state == "running" then
         return true, "its NLB node is started"
     elseif state == "stopped" then
@@ -72,7 +72,7 @@ local function check_ready(r, node)
     if advice then
         return false, detail, advice
     end
-    return nil, "can't say: " .. detail, ("on %s: nlb.exe query"):format(node.name)
+    return nil, "can't say: " .. detail, { "on %s: nlb.exe query", node.name }
 end
 
 --- Calls the method of NLB that leaves the node as it is, within the time that a move has for it. Waits.
@@ -80,7 +80,7 @@ end
 ---@param node Node
 ---@return boolean|"skipped"|nil works
 ---@return string detail
----@return string? advice
+---@return Advice? advice
 function nlb.check_control(r, node)
     local timeout = math.min(r.start_timeout or resource.DEFAULT_TIMEOUT, r.stop_timeout or resource.DEFAULT_TIMEOUT,
         CONTROL_TIMEOUT_MAX)
@@ -94,7 +94,7 @@ function nlb.check_control(r, node)
         return remote.to_unknown(result)
     end
     return false, ("NLB's %s has failed: %s"):format(method, remote.format_error(result)),
-        ("on %s, as Baton's account: %s-NlbClusterNode must work within %g s"):format(node.name, method, timeout)
+        { "on %s, as Baton's account: %s-NlbClusterNode must work within %g s", node.name, method, timeout }
 end
 
 -- Drains the NLB node for at most `seconds`. The following stop ends the remaining connections.

@@ -154,7 +154,7 @@ local function make_validation_check(r, list, command, parameters)
             if result.ok then
                 return true, "validate-all has passed"
             elseif result.code == 3 then
-                return false, reason, ("correct the resource %s, or the agent on %s"):format(r.name, node.name)
+                return false, reason, { "correct the resource %s, or the agent on %s", r.name, node.name }
             elseif result.code ~= 4 then
                 return remote.to_unknown(result)
             end
@@ -166,7 +166,7 @@ local function make_validation_check(r, list, command, parameters)
                     return true, ("only partly checked, because %s is not running: %s"):format(earlier.name, reason)
                 end
             end
-            return false, reason, ("correct the problem on %s, or the parameters of %s"):format(node.name, r.name)
+            return false, reason, { "correct the problem on %s, or the parameters of %s", node.name, r.name }
         end }
 end
 

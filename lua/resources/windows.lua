@@ -77,7 +77,7 @@ function windows.address(entry)
                 local result = powershell.run(node, { timeout = 25 }, ADDRESS_READY, entry.ip, entry.interface)
                 local ready, why = remote.to_outcome(result, entry.interface)
                 return ready, why or entry.interface,
-                    ("on %s: Get-NetIPInterface; correct interface= of <address>"):format(node.name)
+                    { "on %s: Get-NetIPInterface; correct interface= of <address>", node.name }
             end,
         } },
     }
@@ -95,23 +95,23 @@ local STATUS = LEFTOVERS .. script_file "windows_service/status.ps1"
 local AUTOSTART = FIND .. script_file "windows_service/autostart.ps1"
 local FACTS = FIND .. script_file "windows_service/facts.ps1"
 
-local function check_start_type(node, facts)
+local function check_start_type(node, facts, name)
     if not facts.start then
         return nil, "can't say: Windows reports no StartMode of a service"
     end
     return facts.start:lower() ~= "auto", facts.start,
-        ("on %s: Set-Service -Name %s -StartupType Manual"):format(node.name, powershell.quote(facts.name))
+        { "on %s: Set-Service -Name %s -StartupType Manual", node.name, { powershell.quote(name) } }
 end
 
 -- Checks the recovery actions of a service. Their types are 1: restart the service; 2: restart the computer; 3: run a
 -- program. Disabling the service prevents only the first.
-local function check_recovery_actions(node, facts)
+local function check_recovery_actions(node, facts, name)
     local actions = facts.recovery or ""
     if actions:find "[23]" then
         local effect = actions:find "2" and "restarts the computer" or "runs a program"
         local detail = ("a recovery action of %s %s, even after Baton has killed the service")
             :format(facts.name, effect)
-        local advice = ('on %s, in cmd.exe: sc.exe failure "%s" reset= 0 actions= ""'):format(node.name, facts.name)
+        local advice = { 'on %s, in cmd.exe: sc.exe failure "%s" reset= 0 actions= ""', node.name, { name } }
         return false, detail, advice
     elseif actions:find "1" then
         return true, ("Windows restarts %s after a crash; Baton disables it before each stop"):format(facts.name)
@@ -126,11 +126,11 @@ local function check_services(list, node, check_service)
         if r.kind == "service" then
             local facts, why, is_missing = windows.read_service(node, r.name)
             if is_missing then
-                return false, why, ("on %s: install the service; Get-Service lists the names"):format(node.name)
+                return false, why, { "on %s: install the service; Get-Service lists the names", node.name }
             elseif not facts then
                 return nil, why
             end
-            passed, detail, advice = check_service(node, facts)
+            passed, detail, advice = check_service(node, facts, r.name)
             if not passed then
                 break
             end

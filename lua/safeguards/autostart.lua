@@ -1,6 +1,7 @@
 --- Finds out whether a resource starts at boot, for preflight and for the power-on after a fence. A unit that
 --- needs the permit does not, even if it is enabled.
 
+local advice_text  = require "advice_text"
 local permit       = require "permit"
 local remote       = require "remote"
 local unit_scripts = require "unit_scripts"
@@ -126,6 +127,26 @@ function autostart.explain_risk(list, node)
     return nil
 end
 
+local CURES = {
+    unit = "systemctl disable %s",
+    mount = "remove that mount from /etc/fstab, or run: systemctl disable %s",
+    script = "update-rc.d %s disable",
+    container = 'set the restart policy to "no", and create the container again; Baton restarts it after a crash',
+}
+
+-- Returns the advice for the second line of a script's output, which has a key of CURES and names.
+local function read_cure(r, output)
+    local cure, rest = output:match "\n(%l+)([^\n]*)"
+    if not CURES[cure] then
+        return { "disable %s", { r.name } }
+    end
+    local names = {}
+    for name in rest:gmatch "%S+" do
+        table.insert(names, name)
+    end
+    return { CURES[cure], advice_text.join(names, " ") }
+end
+
 --- Returns the check that no resource starts at boot: after a reboot it would run on a standby until Baton stops it.
 ---@param resources Resource[]
 ---@return Check
@@ -134,7 +155,7 @@ function autostart.make_check(resources)
         local failure = permit.explain_failure(node)
         if failure then
             return false, "Baton can't install its files: " .. failure,
-                ("on %s: let root write the files that baton-nodes(7) lists"):format(node.name)
+                { "on %s: let root write the files that baton-nodes(7) lists", node.name }
         end
         local findings, advice = {}, {}
         for _, r in ipairs(resources) do
@@ -146,9 +167,8 @@ function autostart.make_check(resources)
                 local result = node:exec { command = command, timeout = 25 }
                 if result.code == 3 then
                     local first_line = result.out:match "^[^\n]+"
-                    local second_line = result.out:match "\n([^\n]+)"
                     table.insert(findings, first_line or "enabled: " .. r.name)
-                    table.insert(advice, second_line or "disable " .. r.name)
+                    table.insert(advice, read_cure(r, result.out))
                 elseif not result.ok then
                     return nil, remote.format_error(result)
                 end
@@ -157,7 +177,7 @@ function autostart.make_check(resources)
         if #findings == 0 then
             return true, "not enabled, or only with the permit"
         end
-        return false, table.concat(findings, "; "), ("on %s: %s"):format(node.name, table.concat(advice, "; "))
+        return false, table.concat(findings, "; "), { "on %s: %s", node.name, advice_text.join(advice, "; ") }
     end
     return check { name = "autostart", title = "the service does not start by itself", timeout = 60, run = run }
 end

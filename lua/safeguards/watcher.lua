@@ -75,14 +75,14 @@ end
 --- Checks whether a self-fencing node can stop all resources without the controller.
 ---@param list ResourceList
 ---@return string? why  nil if the nodes can stop the resources by themselves
----@return string? advice
+---@return Advice? advice
 function watcher.explain_unstoppable(list)
     if system.format_stop_list then
         local _, why = system.format_stop_list(list)
         return why
     elseif not shutdown.can_stop_alone(list) then
         return "a stop command needs Lua or a secret, so self-fencing resets the node at a shutdown or revoked lease",
-            'write stop, kill and status of each resource as { "program", "argument" }'
+            { 'write stop, kill and status of each resource as { "program", "argument" }' }
     end
 end
 

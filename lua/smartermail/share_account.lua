@@ -24,7 +24,7 @@ local TESTED_AS = { [LOCAL_SYSTEM] = NETWORK_SERVICE, [NETWORK_SERVICE] = NETWOR
 ---@param node Node
 ---@return boolean|"skipped"|nil may_write
 ---@return string detail
----@return string? advice
+---@return Advice? advice
 function share_account.check(service, node)
     local facts, why = windows.read_service(node, service.name)
     if not (facts and facts.account) then
@@ -42,13 +42,13 @@ function share_account.check(service, node)
     if not (result.ok and code) then
         return nil, ("%s, which can't be tested: %s"):format(subject, remote.format_error(result))
     end
-    local advice = ("on %s, let the service run as an account that the file server knows: Services, %s, Log On")
-        :format(node.name, service.name)
+    local advice = { "on %s, let the service run as an account that the file server knows: Services, %s, Log On",
+        node.name, { service.name } }
     if sid == LOCAL_SERVICE then
         subject = subject .. ", which is anonymous to the file server"
     else
         subject = ("%s, which the file server sees as the computer %s$"):format(subject, facts.computer)
-        advice = ("in a domain, give %s$ Modify on the share and its folder. Or, %s"):format(facts.computer, advice)
+        advice = { "in a domain, give %s$ Modify on the share and its folder. Or, %s", facts.computer, advice }
     end
     if code ~= "0" then
         return false, ("%s, and can't write to %s: %s"):format(subject, group.share, message), advice

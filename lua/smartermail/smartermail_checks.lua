@@ -1,12 +1,12 @@
 --- Preflight checks and `baton status --servers` columns for SmarterMail. The checks follow SmarterTools' guide
 --- "Configuring SmarterMail for Failover", and the columns SmarterMail's page "Failover Servers".
 
+local advice_text       = require "advice_text"
 local bindings          = require "bindings"
 local cross_platform    = require "cross_platform"
 local nlb               = require "nlb"
 local path_scan         = require "path_scan"
 local limits            = require "limits"
-local powershell        = require "powershell"
 local remote            = require "remote"
 local resource          = require "resource"
 local share_account     = require "share_account"
@@ -83,8 +83,8 @@ local function check_failover_json(node, found)
     if not found.lines then
         return "skipped", "the failover settings of this version are not documented"
     end
-    local advice = ("Baton does not write %s: edit it on %s when `baton init` or `baton migrate` asks you to")
-        :format(found.path, node.name)
+    local advice = { "Baton does not write %s: edit it on %s when `baton init` or `baton migrate` asks you to",
+        { found.path }, node.name }
     if #found.lines > 0 then
         return false, table.concat(found.lines, "; "), advice
     end
@@ -100,19 +100,19 @@ local function check_share_use(spec, node, settings)
             is_known, detail = true, "failoverConfig.xml says so"
         end
     end
-    local command = ("baton migrate %s"):format(group.name)
+    local command = { "baton migrate %s", group.name }
     if is_known ~= nil and resource.is_running(spec.mail, node) then
         local uses_share, seen = share_use.inspect(node, spec, is_known)
         if uses_share == false then
-            return false, seen, ("turn failover on in SmarterMail on %s; %s moves its data to the share. If that "
-                .. 'file belongs on each server: <set name="local_paths" value="…"/>'):format(node.name, command)
+            return false, seen, { "turn failover on in SmarterMail on %s; %s moves its data to the share. If that "
+                .. 'file belongs on each server: <set name="local_paths" value="…"/>', node.name, command }
         elseif uses_share and not is_known then
             local done, why = share_use.record(node, spec)
             return done or nil, why or seen
         end
     end
-    return is_known, detail, ("%s watches SmarterMail or asks you, and records the result. If batond guards the group, "
-        .. "pause it first"):format(command)
+    return is_known, detail, { "%s watches SmarterMail or asks you, and records the result. If batond guards the "
+        .. "group, pause it first", command }
 end
 
 local function add_failover_checks(spec, add)
@@ -131,9 +131,9 @@ local function add_failover_checks(spec, add)
                 return check_failover_json(node, text)
             end
             local path = smartermail_files.failover_xml_path(node, spec)
-            local advice = ("baton init %s writes this "
+            local advice = { "baton init %s writes this "
                 .. "file; or edit %s on %s by hand. While the mail is not on the share, the <group> needs "
-                .. 'awaits="migrate"'):format(group.name, path, node.name)
+                .. 'awaits="migrate"', group.name, { path }, node.name }
             if text == "" then
                 return false, path .. " does not exist", advice
             end
@@ -177,7 +177,7 @@ local function add_failover_checks(spec, add)
             local names = table.concat(others, ", ")
             local path = smartermail_files.failover_xml_path(first, spec)
             return false, ("not as on %s: %s"):format(first.name, names),
-                ("copy %s from %s to %s"):format(path, first.name, names)
+                { "copy %s from %s to %s", { path }, first.name, { names } }
         end }
 end
 
@@ -198,7 +198,7 @@ local function make_path_scanner(rules)
             return nil, ("can't say: %s (%s)"):format(remote.format_error(result), path)
         elseif tonumber(size) > SIZE_MAX then
             return nil, ("%s has %d MiB, too large for this check"):format(path, tonumber(size) >> 20),
-                ("baton migrate %s --dry-run checks it"):format(group.name)
+                { "baton migrate %s --dry-run checks it", group.name }
         end
         local entry = known[path]
         if not entry or entry.sum ~= sum then
@@ -240,14 +240,14 @@ local function evaluate_path_scan(found, spec)
     local wrong, to_do = {}, {}
     if #found.old > 0 then
         wrong[1] = "old paths: " .. table.concat(found.old, ", ")
-        to_do[1] = ("baton migrate %s rewrites the old paths"):format(group.name)
+        to_do[1] = { "baton migrate %s rewrites the old paths", group.name }
     end
     if #found.own > 0 then
         wrong[#wrong + 1] = "paths on a local disk, not on the share: " .. table.concat(found.own, ", ")
-        to_do[#to_do + 1] = smartermail_files.format_path_advice(found.own, group.share)
+        to_do[#to_do + 1] = smartermail_files.advise_on_paths(found.own, group.share)
     end
     if #wrong > 0 then
-        return false, table.concat(wrong, "; "), table.concat(to_do, "; ")
+        return false, table.concat(wrong, "; "), advice_text.join(to_do, "; ")
     end
     return true, ("%d files, no path to %s"):format(found.files, table.concat(spec.old_paths, ", "))
 end
@@ -268,7 +268,7 @@ local function add_paths_check(spec, add)
                 return nil, why, advice
             elseif found.files == 0 then
                 return false, "there are no system files in the share's Service folder",
-                    ("baton init %s, or baton migrate %s, copies them there"):format(group.name, group.name)
+                    { "baton init %s, or baton migrate %s, copies them there", group.name, group.name }
             end
             return evaluate_path_scan(found, spec)
         end }
@@ -279,8 +279,8 @@ local function add_binding_check(spec, add)
     if not address or #spec.ports == 0 then
         return
     end
-    local advice = ("in SmarterMail's web interface: Settings, Bindings, IP Address; bind all ports to %s, and none to "
-        .. "any other address"):format(address)
+    local advice = { "in SmarterMail's web interface: Settings, Bindings, IP Address; bind all ports to %s, and none "
+        .. "to any other address", { address } }
     add { name = "ports", title = "the ports are bound to the clients' address, and to no other",
         run = function(node)
             local bound, why = bindings.find_misbound_ports(node, spec.ports, smartermail.tls_ports(spec.api))
@@ -425,8 +425,8 @@ end
 
 local function add_nlb_checks(spec, add)
     local read_facts = cache_per_node(function(node) return nlb.read_settings(node, spec.interface) end)
-    local function format_nlb_advice(node, what)
-        return ("in Network Load Balancing Manager, on %s: %s"):format(node.name, what)
+    local function advise_on_nlb(node, what)
+        return { "in Network Load Balancing Manager, on %s: %s", node.name, { what } }
     end
     local function add_nlb_check(name, title, run)
         add { name = "nlb-" .. name, title = title, timeout = 60, run = make_check(read_facts, run) }
@@ -436,21 +436,20 @@ local function add_nlb_checks(spec, add)
             if not facts[name] then
                 return report_missing_property(what)
             end
-            local set_command = ("on %s: Set-NlbClusterNode -InterfaceName %s ")
-                :format(node.name, powershell.quote(facts.interface))
+            local set_command = { "on %s: Set-NlbClusterNode -InterfaceName '%s'", node.name, facts.interface }
             return run(node, facts[name], set_command)
         end)
     end
 
     add_node_check("mode", "the cluster's operation mode is Multicast", "MulticastSupportEnabled of an NLB cluster",
         function(node, mode)
-            return is_multicast(mode), mode, format_nlb_advice(node,
+            return is_multicast(mode), mode, advise_on_nlb(node,
                 "Cluster Properties, Cluster Parameters; or: Get-NlbCluster | Set-NlbCluster -OperationMode Multicast")
         end)
     local function add_cluster_check(name, title, evaluate, advice)
         add_nlb_check(name, title, function(node, facts)
             local passed, detail = evaluate(facts)
-            return passed, detail, format_nlb_advice(node, advice)
+            return passed, detail, advise_on_nlb(node, advice)
         end)
     end
     local wanted = list_client_ports(spec)
@@ -467,11 +466,11 @@ local function add_nlb_checks(spec, add)
         .. "smtp_port and the like")
     add_node_check("initial", "the initial host state is Stopped", "ClusterModeOnStart of an NLB node",
         function(_, initial, set_command)
-            return initial:lower() == "stopped", initial, set_command .. "-InitialHostState Stopped"
+            return initial:lower() == "stopped", initial, { "%s -InitialHostState Stopped", set_command }
         end)
     add_node_check("priority", "the NLB host priority matches the server's position in the group",
         "HostPriority of an NLB node", function(node, priority, set_command)
-            local advice = set_command .. "-HostPriority " .. node.index
+            local advice = { "%s -HostPriority %d", set_command, node.index }
             if tonumber(priority) ~= node.index then
                 return false, ("%s, not %d"):format(priority, node.index), advice
             end
@@ -483,8 +482,8 @@ end
 local function check_iis_bindings(node, set)
     local passed, detail, list = bindings.check_sites(node)
     if not passed then
-        return passed, detail, ("on %s, in IIS Manager: Sites, SmarterMail, Bindings: %s"):format(node.name,
-            bindings.format_floating_ips())
+        return passed, detail, { "on %s, in IIS Manager: Sites, SmarterMail, Bindings: %s", node.name,
+            { bindings.format_floating_ips() } }
     elseif set.web_port == 0 then
         return true, detail
     end
@@ -502,14 +501,15 @@ local function check_iis_bindings(node, set)
         end
     end
     local setting = '<set name="%s" value="%s"/>'
-    local advice = "add to the group's <policy>: "
+    local settings = {}
     if best_host ~= "" then
-        advice = advice .. setting:format("web_host", best_host)
+        table.insert(settings, { setting, "web_host", best_host })
     end
     if best_port ~= set.web_port then
-        advice = advice .. setting:format("web_port", best_port)
+        table.insert(settings, { setting, "web_port", best_port })
     end
-    return false, "the web probe matches none of the site's bindings: " .. detail, advice
+    return false, "the web probe matches none of the site's bindings: " .. detail,
+        { "add to the group's <policy>: %s", advice_text.join(settings, "") }
 end
 
 local function check_iis_module(node)
@@ -519,10 +519,10 @@ local function check_iis_module(node)
         return report_missing_property("execution policy")
     elseif result.ok then
         return output ~= "Restricted", "loaded, execution policy " .. output,
-            ("on %s, in an elevated PowerShell: Set-ExecutionPolicy RemoteSigned"):format(node.name)
+            { "on %s, in an elevated PowerShell: Set-ExecutionPolicy RemoteSigned", node.name }
     elseif result.failed then
         return false, remote.format_error(result),
-            ("on %s: Install-WindowsFeature Web-Scripting-Tools; Set-ExecutionPolicy RemoteSigned"):format(node.name)
+            { "on %s: Install-WindowsFeature Web-Scripting-Tools; Set-ExecutionPolicy RemoteSigned", node.name }
     end
     return nil, remote.format_error(result)
 end
@@ -574,8 +574,8 @@ local function add_linux_checks(spec, add)
                     passed, detail = run_check_script(node, NONLOCAL, "ip_nonlocal_bind = 1", "ip_nonlocal_bind = 0",
                         family)
                     if passed == false then
-                        return false, detail, ("on %s: echo net.%s.ip_nonlocal_bind=1 "
-                            .. ">>/etc/sysctl.d/60-baton.conf; sysctl --system"):format(node.name, family)
+                        return false, detail, { "on %s: echo net.%s.ip_nonlocal_bind=1 "
+                            .. ">>/etc/sysctl.d/60-baton.conf; sysctl --system", node.name, family }
                     elseif passed == nil then
                         return nil, detail
                     end
@@ -589,7 +589,7 @@ local function add_linux_checks(spec, add)
                 local name = group.interface
                 local passed, detail = run_check_script(node, LINK, name, name .. " does not exist", name)
                 if passed == false then
-                    return false, detail, ("on %s: ip link; correct interface= of <address>"):format(node.name)
+                    return false, detail, { "on %s: ip link; correct interface= of <address>", node.name }
                 end
                 return passed, detail
             end }

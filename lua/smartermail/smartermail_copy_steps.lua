@@ -1,5 +1,6 @@
 --- The steps that lock the share, copy SmarterMail's files to it, and rewrite their paths. See smartermail_setup.lua.
 
+local advice_text       = require "advice_text"
 local copies            = require "copies"
 local edits             = require "file_edits"
 local files             = require "files"
@@ -326,7 +327,7 @@ function copy_steps.make_uncopied_paths_step(ctx, name, title)
             end
             local folder = ctx.in_use and ctx.share or ctx.spec.mail_folder
             return false, ("%s: %s"):format(table.concat(paths, ", "),
-                smartermail_files.format_path_advice(paths, folder))
+                advice_text.format(smartermail_files.advise_on_paths(paths, folder)))
         end,
     }
 end

@@ -247,10 +247,10 @@ end
 --- Formats the advice for paths to a server's local disk, which the other servers can't reach.
 ---@param paths string[]
 ---@param folder string  the folder to which the data should be moved
----@return string
-function smartermail_files.format_path_advice(paths, folder)
-    return ('move the data to %s and correct the path in SmarterMail; or, if each server has its own copy: <set '
-        .. 'name="local_paths" value="%s"/>'):format(folder, paths[1])
+---@return Advice
+function smartermail_files.advise_on_paths(paths, folder)
+    return { 'move the data to %s and correct the path in SmarterMail; or, if each server has its own copy: <set '
+        .. 'name="local_paths" value="%s"/>', { folder }, paths[1] }
 end
 
 --- Lists the system files that contain paths: domainlist.xml, mailconfig.xml and JSON files. Waits for the node.

@@ -1,6 +1,7 @@
 --- The steps of SmarterMail's migration that need the administrator, and the checks of that work. See
 --- smartermail_setup.lua.
 
+local advice_text   = require "advice_text"
 local bindings      = require "bindings"
 local files         = require "files"
 local resource      = require "resource"
@@ -238,7 +239,7 @@ local function make_check_step(name, title, run)
             if passed == "skipped" then
                 return true, "not checked: " .. detail
             elseif not passed and advice then
-                return passed, ("%s. To correct that: %s"):format(detail, advice)
+                return passed, ("%s. To correct that: %s"):format(detail, advice_text.format(advice))
             end
             return passed, detail
         end,

@@ -448,8 +448,10 @@ function hook(event) end
 ---@class CheckSpec
 ---@field name string
 ---@field title? string    what the check confirms, such as "the clocks are in step" (default: the name)
----@field run fun(node?: Node): boolean|Result|"skipped"|nil, string?, string?  returns whether the check passed (nil if
----   unknown), a description, and advice. It may run commands. If it returns "skipped", Baton shows "not checked"
+---@field run fun(node?: Node): boolean|Result|"skipped"|nil, string?, (string|table)?  returns whether the check passed
+---   (nil if unknown), a description, and advice. It may run commands. If it returns "skipped", Baton shows "not
+---   checked". Write advice with a server's text as `{ "run: rm %s", name }`: a value with special characters then
+---   becomes a placeholder
 ---@field advice? string   the default advice for a failed check
 ---@field on? "each"|"group"  run the check for each node, or once for the group (default: "each")
 ---@field timeout? Duration  seconds (default: 30)

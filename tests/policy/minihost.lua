@@ -180,6 +180,12 @@ function minihost.new(options)
         return modules[name]
     end
 
+    -- As text_is_plain, which has its own test. No answers are recorded.
+    env.require("advice_text").host = {
+        is_plain = function(word) return word:find "^[%w/._:\\][%w/._:\\@+-]*$" and not word:find "\\$" end,
+        repeats_answer = function() return false end,
+    }
+
     host.group = env.group
 
     -- Loads and completes a policy. Returns its table and its ResourceList.
@@ -241,6 +247,11 @@ function minihost.new(options)
         return node
     end
     return host
+end
+
+--- Returns the text of a check's advice.
+function minihost.format_advice(advice)
+    return minihost.new({}).require("advice_text").format(advice)
 end
 
 -- ---- Assertions --------------------------------------------------------------------------

@@ -248,7 +248,7 @@ test("an IPv4 floating address must not become the source of outgoing connection
             if one.name == "source-address" then
                 local so, _, advice = one.run { address = "10.9.0.1",
                     exec = function() return { ok = true, out = table.concat(lines) } end }
-                return so or advice
+                return so or advice and minihost.format_advice(advice)
             end
         end
     end
@@ -287,14 +287,15 @@ end)
 local function check_autostart(host, policy)
     for _, one in ipairs(host.require "preflight".make_checks(policy, NO_SERVICES)) do
         if one.name == "autostart" then
-            return { one.run(host.group.nodes[2]) }
+            local passed, detail, advice = one.run(host.group.nodes[2])
+            return { passed, detail, advice and minihost.format_advice(advice) }
         end
     end
 end
 
 test("what a policy starts must not start by itself", function()
     local function enabled()
-        return { code = 3, failed = true, detail = "exit 3", out = "enabled: x.service\nsystemctl disable x.service\n" }
+        return { code = 3, failed = true, detail = "exit 3", out = "enabled: x.service\nunit x.service\n" }
     end
     local host, policy = unit({ name = "x.service" }, enabled)
     equal(check_autostart(host, policy), { false, "enabled: x.service", "on server02: systemctl disable x.service" })

@@ -62,7 +62,7 @@ test("nlb: the advice for an unknown state depends on the bound interfaces, not 
         local host = minihost.new { answer = function() return { out = table.remove(answers, 1) } end }
         local cluster = host.require "nlb".node { interface = "WAN" }
         local _, _, advice = cluster.checks[1].run(host.node("server01", { transport = "winrm" }))
-        contains(advice, wanted)
+        contains(minihost.format_advice(advice), wanted)
     end
 end)
 
@@ -70,7 +70,7 @@ test("nlb: preflight names a state that is neither started nor stopped", functio
     local host = minihost.new { answer = function() return { out = "1 failed: Misconfigured" } end }
     local ready, why, advice = host.require "nlb".node().checks[1].run(host.node("server01", { transport = "winrm" }))
     equal({ ready, why }, { false, "its NLB node is misconfigured" })
-    contains(advice, "correct the node's Host Properties in")
+    contains(minihost.format_advice(advice), "correct the node's Host Properties in")
 end)
 
 test("iis: a site is bound to the clients' address, or to all", function()

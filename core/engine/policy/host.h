@@ -136,6 +136,7 @@ struct policy_task {
     bool is_operation; /* the task changes a server (start, stop, fence …), outside setup */
     bool probed_ports, made_other_request; /* kinds of I/O that the task has requested so far */
     struct server_turn *turn;              /* see policy_start_check; NULL: the task needs none */
+    struct advice_pairs *answered;         /* what a check's answers had; NULL: none has come */
     policy_done_fn *done;
     void *arg;
     /* task_free clears only the first byte of these strings. */
@@ -505,6 +506,13 @@ void task_start_request(struct policy_task *task, struct world_request *request)
 /* Adds the Lua functions wait, parallel, deadline, isolate and note to the top table. [-0, +0]
  * MAY_THROW */
 void wait_register_functions(lua_State *L);
+
+/* ---- advice.c ------------------------------------------------------------------------- */
+
+/* Records a result that the task is about to read, if the task is part of a readiness check. */
+void advice_record_answer(struct policy_task *task, const struct world_result *result);
+/* Adds the Lua functions is_plain and repeats_answer to the top table. [-0, +0] MAY_THROW */
+void advice_register_functions(lua_State *L);
 
 /* ---- request.c ------------------------------------------------------------------------ */
 

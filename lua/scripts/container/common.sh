@@ -52,6 +52,7 @@ find_publisher() {
     list_containers '{{.ID}} {{.Ports}}' --filter status=running | grep -m 1 ":$1->" | cut -d ' ' -f 1
 }
 
+# report_autostart FINDING "CURE NAME…": see CURES in autostart.lua.
 report_autostart() {
     printf '%s\n' "$@"
     exit 3
@@ -59,8 +60,7 @@ report_autostart() {
 
 # on-failure counts too, because a power cut is a failure.
 report_restart_policy() {
-    report_autostart "$1 has a restart policy that starts it at boot" \
-        'set the restart policy to "no", and create the container again; Baton restarts it after a crash'
+    report_autostart "$1 has a restart policy that starts it at boot" container
 }
 
 check_restart_policy() { # "ID…"

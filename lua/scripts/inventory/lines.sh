@@ -1,10 +1,9 @@
 # shellcheck shell=sh
-# Follows mask.sh. Describes the file $1 without its content, which may be secret. Prints "KEY VALUE" for the login and
-# the file, and then "NUMBER CHECKSUM NAME" for each line of a short text. NAME is the setting that the line begins
+# Follows mask.sh. Describes the file $1 without its content, which may be secret. Prints "KEY VALUE" for the
+# file, and then "NUMBER CHECKSUM NAME" for each line of a short text. NAME is the setting that the line begins
 # with. It is empty unless every user may read the file.
-echo "login ${SUDO_USER:-$(id -un)}"
-[ -f "$1" ] || exit 0
-echo "target $(readlink -f "$1")"
+[ -f "$1" ] && [ -r "$1" ] || exit 0
+printf 'target %s\n' "$(readlink -f "$1" | tr '\n' ' ')"
 echo "changed $(stat -Lc %Y "$1")"
 grep -Iq . "$1" || exit 0
 for name in $OWN_NAMES; do

@@ -1,8 +1,10 @@
 # shellcheck shell=sh
+# shellcheck disable=SC2086,SC2154  # follows remote/find_owner.sh, which sets the command prefix $as_owner
 # Reads the effective configuration of Postfix and Dovecot, which need not run.
 # mail_checks.lua sets $postfix_config and $dovecot_config.
 PATH=$PATH:/usr/sbin:/usr/local/sbin
 set -f
+cd /
 
 run_postconf() { postconf -c "$postfix_config" "$@" 2>/dev/null; }
 read_setting() { run_postconf -xh "$1"; }
@@ -13,12 +15,13 @@ require_postfix() {
     exit 3
 }
 
-# read_text FILE: prints the lines that are neither empty nor comments.
-read_text() {
+# read_text FILE: prints the lines that are neither empty nor comments. Root follows no other user's link.
+read_text() (
+    find_owner "$1"
     if [ -f "$1" ]; then
-        grep -av '^[[:space:]]*\(#\|$\)' "$1"
+        $as_owner grep -av '^[[:space:]]*\(#\|$\)' "$1"
     fi
-}
+)
 
 # list_words SETTING: prints the items of a list, which may be in files.
 list_words() {
@@ -31,15 +34,17 @@ list_words() {
 }
 
 # dump_table TYPE:PATH: prints the keys and values that Postfix sees. Fails for a missing table, which postmap would log.
-dump_table() {
+dump_table() (
     case $1 in
     hash:* | btree:*) suffix=.db ;;
     lmdb:* | cdb:*) suffix=.${1%%:*} ;;
     texthash:*) suffix='' ;;
-    *) return 1 ;;
+    *) exit 1 ;;
     esac
-    [ -f "${1#*:}$suffix" ] && postmap -c "$postfix_config" -s "$1" 2>/dev/null
-}
+    find_owner "${1#*:}$suffix"
+    [ -f "${1#*:}$suffix" ] && $as_owner grep -qa '' "${1#*:}$suffix" &&
+        $as_owner postmap -c "$postfix_config" -s "$1" 2>/dev/null
+)
 
 # Prints the address and the path of each virtual mailbox in a table that can be listed.
 list_virtual_mailboxes() {
@@ -95,7 +100,6 @@ list_user_files() {
     for pattern in $patterns; do
         case $pattern in
         /*)
-            # shellcheck disable=SC2086  # expands the pattern
             (set +f && printf '%s\n' $pattern)
             ;;
         esac

@@ -2,7 +2,7 @@
 # shellcheck disable=SC2034,SC2317  # follows members.sh
 # Finds processes that may keep running while the unit $1 counts as stopped. $2 is not empty if the resource has a port,
 # which would reveal them. $3 lists the units of the group, and $4 those of its requirements. Prints the first finding
-# and the advice, one line each, or nothing.
+# and its cure (see ESCAPE_CURES in preflight.lua), one line each, or nothing.
 report_finding() {
     printf '%s\n' "$@"
     exit 0
@@ -10,14 +10,11 @@ report_finding() {
 
 inspect_unit() {
     case $has_port:$(systemctl show -p LazyUnmount,RefuseManualStop,PAMName,ExecStart -- "$id") in
-    *LazyUnmount=yes*) report_finding "$id has LazyUnmount=yes, so it stops while it is still in use" \
-        "remove that setting" ;;
-    *RefuseManualStop=yes*) report_finding "$id has RefuseManualStop=yes, so Baton can't stop it" \
-        "remove that setting" ;;
-    *PAMName=[[:alnum:]]*) report_finding "$id has PAMName=, which moves its processes out of its cgroup" \
-        "remove that setting" ;;
+    *LazyUnmount=yes*) report_finding "$id has LazyUnmount=yes, so it stops while it is still in use" setting ;;
+    *RefuseManualStop=yes*) report_finding "$id has RefuseManualStop=yes, so Baton can't stop it" setting ;;
+    *PAMName=[[:alnum:]]*) report_finding "$id has PAMName=, which moves its processes out of its cgroup" setting ;;
     :*[/=\ ]docker[\ -]* | :*[/=\ ]podman[\ -]* | :*[/=\ ]systemd-run\ *)
-        report_finding "$id starts processes outside its cgroup" "give the resource a port, so Baton can see them"
+        report_finding "$id starts processes outside its cgroup" port
         ;;
     esac
     get_wanted
@@ -44,12 +41,11 @@ has_port=${2:-} started='' wrapped=''
 read_service "$1" inspect_unit
 case $main_unit in
 "$1" | "$1".service) ;;
-*) report_finding "$1 is only an alias, which systemctl disable removes" \
-    "name the unit $main_unit in the configuration" ;;
+*) report_finding "$1 is only an alias, which systemctl disable removes" "alias $main_unit" ;;
 esac
 for unit in ${4:-}; do
     if is_in "$main_unit" "$(systemctl list-dependencies --all --plain --full -- "$unit" | tr '\n' ' ')"; then
-        report_finding "the requirement $unit starts $1, also on a standby" "remove that dependency"
+        report_finding "the requirement $unit starts $1, also on a standby" dependency
     fi
 done
 known="$seen ${3:-} ${4:-}"
@@ -58,7 +54,6 @@ for unit in $started; do
         continue
     fi
     if is_own_daemon "$unit"; then
-        report_finding "$1 starts $unit, and does not stop it" \
-            "make $unit a resource of this group and of no other, or enable it if it may run on all servers"
+        report_finding "$1 starts $unit, and does not stop it" "daemon $unit"
     fi
 done

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2086  # follows the scripts that autostart.lua names; $seen is a list
-# Exits with 3 if the unit or init script $1 starts at boot, and prints the finding and the advice, one line each. That
+# Exits with 3 if the unit or init script $1 starts at boot, and prints the finding and its cure, one line each. That
 # includes a container that the unit starts, or that publishes the port $2. A unit with a permanent drop-in may be
 # enabled. $3 is "has" to look for that drop-in, "gets" if it is enough that Baton can install it, or "none". $4 has the
 # mount points and devices of the group's disks that have no permit, one on each line, and $5 its guarded units.
@@ -19,8 +19,7 @@ check_mounts() {
             continue
         fi
         if systemctl show --value -p What,Where -- "$mount" | sed 's,^/dev/drbd.*,/dev/drbd,' | grep -qxF -e "$1"; then
-            report_autostart "enabled:$enabled, which pulls in $mount" \
-                "remove that mount from /etc/fstab, or run: systemctl disable$enabled"
+            report_autostart "enabled:$enabled, which pulls in $mount" "mount$enabled"
         fi
     done
 }
@@ -29,14 +28,14 @@ if ! command -v systemctl >/dev/null; then
     set +f
     for link in /etc/rc[2-5].d/S[0-9][0-9]"${1%.service}"; do
         if [ -e "$link" ]; then
-            report_autostart "enabled: $1" "update-rc.d ${1%.service} disable"
+            report_autostart "enabled: $1" "script ${1%.service}"
         fi
     done
     exit 0
 fi
 find_enabled_units "$1"
 if [ -n "$enabled" ]; then
-    is_guarded "$3" || report_autostart "enabled:$enabled" "systemctl disable$enabled"
+    is_guarded "$3" || report_autostart "enabled:$enabled" "unit$enabled"
     [ -z "$4" ] || check_mounts "$4" "$5"
 fi
 

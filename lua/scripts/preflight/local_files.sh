@@ -42,5 +42,5 @@ SKIPPED=$(
 export SKIPPED
 moving_devices=$(list_moving_devices "$2" | xargs)
 list_open_files "$1" | while read -r device link; do
-    is_in "$device" "$moving_devices" || readlink "$link"
+    is_in "$device" "$moving_devices" || readlink -z "$link" | tr '\0\n' '\n?'
 done | head -n 200

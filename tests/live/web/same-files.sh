@@ -1,5 +1,5 @@
 #!/bin/bash
-# Where the servers' files differ, Baton names the lines without their values, and its command makes the files equal.
+# Where the servers' files differ, Baton names the lines without their values. Root follows no link of another user.
 # shellcheck source=tests/live/web/common
 . "$(dirname "$0")/common"
 lab_enter systemd "$@"
@@ -9,26 +9,37 @@ on_both 'cd /etc/nginx; echo "open sesame" >secret; chmod 600 secret; touch -d y
 on server01 'systemctl start nginx'
 require "the site is guarded" new --unit nginx
 preflight() { lab_baton preflight --json | jq -r '.. | strings' >"$LAB_DIR/said"; }
-run_advice() {
-    on server03 "$(grep -om 1 'ssh .*tar -xPf -' "$LAB_DIR/said" | sed 's/ssh /&-o StrictHostKeyChecking=no /g')"
-}
 
 on server01 'cd /etc/nginx; sed -i "s,^\troot .*,\troot /s3cret;\n\tgzip off;," sites-available/default'
 preflight
 check "the lines are named" has_said 'default is newer on server01: line 41 (root) differs, line 42 (gzip) is only on'
 check "... without their values" not has_said s3cret
-check "the command runs" run_advice
-check "... and keeps a link" on server02 'cd /etc/nginx; test -L sites-enabled/default; grep s3cret sites-enabled/default'
+check "no command copies the file" not has_said 'tar -'
+on server02 'cd /etc/nginx; sed -i "s,^\troot .*,\troot /s3cret;\n\tgzip off;," sites-available/default'
 
 on server02 'echo "other words" >/etc/nginx/secret'
-on server01 'cd /etc/nginx; mkdir new; echo >new/file; chown www-data new/file'
 preflight
 check "a private file shows only numbers" has_said 'secret is newer on server02: line 1 differs'
-check "the command runs again" run_advice
-check "... and keeps owners and modes" on server02 \
-    'cd /etc/nginx; [ "$(stat -c %U:%a new/file secret | xargs)" = "www-data:644 root:600" ]'
+on server02 'echo "open sesame" >/etc/nginx/secret'
+
+on_both 'install -d -o www-data /etc/nginx/theirs; ln -s /etc/notes /etc/nginx/theirs/link; uname -n | md5sum | install -m 600 /dev/stdin /etc/notes'
+on server01 'echo "HiddenWord and more" >>/etc/notes'
 preflight
-check "now the files are equal" not has_said 'tar -xPf'
+check "root's file is not read through another user's link" not has_said 'link differs'
+on_both 'rm /etc/nginx/theirs/link; install -m 600 /etc/notes /etc/nginx/theirs/private'
+preflight
+check "a file that the directory's owner can't read is not checked" has_said "/etc/nginx/theirs/private: Permission denied"
+on_both 'chown www-data /etc/nginx/theirs/private'
+preflight
+check "the owner's own file is compared" has_said 'theirs/private differs from server01'
+on_both 'rm /etc/nginx/theirs/private'
+on server01 'cd /etc/nginx/theirs; echo >"$(printf "a\033[8m\"><set\n\$(id)")"'
+preflight
+check "a hostile name is shown without its control characters" has_said 'theirs/a?[8m"><set?$(id) is only on server01'
+check "... and stays out of the advice" has_said 'name="accepted" value="/FULL/PATH"'
+on_both 'rm -r /etc/nginx/theirs'
+preflight
+check "now the files are equal" not has_said 'make the files equal'
 
 on server01 "echo 'allow $(lab_address server01);' >/etc/nginx/own"
 preflight

@@ -1,5 +1,6 @@
 /* baton hooks test: runs the hooks of an event with sample variables. The code, the user and the
  * timeouts are the same as in batond. */
+#include "base/text.h"
 #include "baton/cli/context.h"
 
 #include "engine/controller/controller.h"
@@ -128,17 +129,18 @@ static void print_hook_output(FILE *out, const char *text)
     int lines = 0;
 
     while (*text != '\0') {
-        size_t len = strcspn(text, "\n"), i;
+        size_t len = strcspn(text, "\n");
+        char *line;
 
         if (lines++ == LINES_MAX) {
             fputs("      …\n", out);
             return;
         }
-        fputs("      ", out);
-        for (i = 0; i < len; i++) {
-            fputc((unsigned char)text[i] < ' ' ? ' ' : text[i], out);
-        }
-        fputc('\n', out);
+        line = strndup(text, len);
+        text_repair_utf8(line);
+        text_replace_controls(line, "");
+        fprintf(out, "      %s\n", line);
+        free(line);
         text += len + (text[len] == '\n');
     }
 }

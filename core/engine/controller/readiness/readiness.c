@@ -59,12 +59,8 @@ bool readiness_is_builtin(const struct readiness_item *item)
 
 static void copy_line(char *to, size_t size, const char *text)
 {
-    snprintf(to, size, "%s", text != NULL ? text : "");
-    for (; *to != '\0'; to++) { /* replace line breaks and tabs with spaces */
-        if (*to == '\n' || *to == '\r' || *to == '\t') {
-            *to = ' ';
-        }
-    }
+    text_copy(to, size, text != NULL ? text : "");
+    text_replace_controls(to, "");
 }
 
 static void store_result(

@@ -244,6 +244,7 @@ static void run_prelude(lua_State *L)
     module_load(L, "prelude", 0);
     lua_newtable(L);
     wait_register_functions(L);
+    advice_register_functions(L);
     view_create_objects(L);
     table_register_functions(L);
     start_record_register_functions(L);

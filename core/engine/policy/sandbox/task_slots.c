@@ -1,6 +1,8 @@
 /* Allocates Lua tasks from a fixed array, and reuses their coroutines. */
 #include "engine/policy/host.h"
 
+#include "base/memory.h"
+
 #include <assert.h>
 #include <lauxlib.h>
 #include <string.h>
@@ -102,6 +104,7 @@ void task_free(struct policy_task *task)
         task->co = NULL;
     }
     policy->n_tasks--;
+    memory_free(task->answered);
     memset(&task->used, 0, offsetof(struct policy_task, text) - offsetof(struct policy_task, used));
     task->text[0] = task->note[0] = '\0';
 }

@@ -233,6 +233,9 @@ static void read_results(
         char *more = NULL; /* a copy, because the task is freed before its callback runs */
 
         memory_replace_string(&more, lua_tostring(co, first + 2));
+        if (root->entry != POLICY_STEP_RUN && root->entry != POLICY_STEP_STATUS) { /* a memo */
+            text_replace_controls(more, "\n");
+        }
         result->more = more;
     }
     if (root->entry == POLICY_STATUS && root->nresults > 4 &&
@@ -277,7 +280,8 @@ static void finish_task(struct policy_task *root)
     }
     result.latency_us = (world_now_ms(policy->world) - root->began_ms) * 1000;
     memcpy(text, root->text, strlen(root->text) + 1);
-    text_replace_controls(text, "\n"); /* the text may contain output from a server */
+    /* The text may contain output from a server. Only a traceback has several lines. */
+    text_replace_controls(text, result.broken ? "\n" : "");
     result.detail = text;
     task_free(root);
     limits_collect_garbage(policy);

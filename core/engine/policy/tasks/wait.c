@@ -36,6 +36,7 @@ static int continue_wait(lua_State *L, int status, lua_KContext context)
     (void)context;
     assert(result != NULL);
     task->result = NULL;
+    advice_record_answer(task, result);
     request_push_result(L, result);
     return 1;
 }

@@ -2,6 +2,7 @@
 #include "fixtures/simulated/policy_fake.h"
 #include "unit.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -134,6 +135,34 @@ TEST(a_check_answers_with_its_advice)
     end = run_task(POLICY_CHECK, 1, 0);
     ck_assert_int_eq(end.result.outcome, GROUP_OK);
     ck_assert_str_eq(more, "do this");
+}
+
+static const struct {
+    const char *answer, *advice, *text;
+} advised[] = {
+    {"/srv/a", "{ 'rm %s; sync', out }", "rm /srv/a; sync"},
+    {"/srv/a /etc", "{ 'rm %s; sync', out }", "rm /FULL/PATH; sync"},
+    {"-rf", "{ 'on %s: %s', node.name, { 'rm %s', out } }", "on server02: rm NAME"},
+    {"a;reboot", "'rm ' .. out .. ' && sync'", "rm NAME && sync"},
+    {"x/a$(id)/y", "'rm /srv/' .. out:sub(3, -3)", "rm /FULL/PATH"},
+    {"a ; reboot", "'rm ' .. out", "rm a NAME reboot"},
+    {"a, (b)", "'see the log, and restart (as root)'", "see the log, and restart (as root)"},
+};
+
+TEST_EACH(only_plain_words_of_a_server_enter_advice, COUNT(advised))
+{
+    char checks[512];
+
+    snprintf(
+        checks, sizeof checks,
+        "checks = { check { name = 'a', run = function(node)\n"
+        "    local out = parallel(function() return node:exec { command = { 'say', '%s' } } "
+        "end).out\n"
+        "    return false, 'bad', %s end } }",
+        advised[_i].answer, advised[_i].advice);
+    fake_load(fake_make_policy(checks));
+    run_task(POLICY_CHECK, 0, 1);
+    ck_assert_str_eq(more, advised[_i].text);
 }
 
 TEST(check_that_returns_nil_is_unknown)

@@ -155,7 +155,7 @@ TEST(failover_settings_are_read_and_written)
     assert_returns(
         "return true, (failover_config('<c><IsEnabled>False</IsEnabled></c>', { IsEnabled = true, "
         "SharedSystemFilesPath = '\\\\\\\\NAS01' }))",
-        "<c><IsEnabled>True</IsEnabled>  <SharedSystemFilesPath>\\\\NAS01</SharedSystemFilesPath>\n"
+        "<c><IsEnabled>True</IsEnabled>  <SharedSystemFilesPath>\\\\NAS01</SharedSystemFilesPath> "
         "</c>");
     assert_returns(
         "local s, why = failover_settings '<c>' return s == nil, why",
