@@ -109,7 +109,8 @@ ExecStart=python3 -c "import os, signal, socket as s; u = s.create_server('/run/
 END
 done
 lab_on server02 systemctl start end
-check "a backend on a Unix socket is proposed" plans '/24"/> <unit name="end.service"/>' --unit nginx
+check "a backend on a Unix socket is proposed" plans 'server02 reports "end.service listens on /run/end.sock' --unit nginx
+check "... and needs --with, because only one server names it" plans '/24"/> <unit name="end.service"/>' --unit nginx --with end
 lab_on server02 systemctl stop end
 
 lab_on server01 sh -c 'systemctl start nginx; touch /run/backend/broken'

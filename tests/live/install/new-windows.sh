@@ -37,7 +37,7 @@ proc answer {question text} { expect \$question { send -- "\$text\r" } timeout {
 spawn $build/tools/baton/baton new --config $work/baton.xml
 answer "Which servers" 127.0.0.2,127.0.0.3
 answer "which administrator" baton
-answer "Password of baton" {pa ss"w}
+answer "Password of baton (will be sent to 127.0.0.2, 127.0.0.3)" {pa ss"w}
 answer {Which service\? ?MailService} ""
 answer {clients use\? ?127.0.0.100} ""
 answer "Which share" {\\\\NAS01\\SmarterMail}

@@ -124,7 +124,7 @@ check "... the first stays where it is" serves server02 server01
 # ---- On a terminal ------------------------------------------------------------------------------
 
 start_afresh
-as_root=("Which servers" "$one $two" "[root]" "" "$key2" y "password:" "$password"
+as_root=("Which servers" "$one $two" "[root]" "" "$key2" y "sent to $one, $two): " "$password"
     "[share]" "" "[redis-server.service]" "" "[6379]" "")
 state >"$LAB_DIR/before"
 check "rejecting a host key aborts" talk 1 "${as_root[@]:0:5}" ""
@@ -136,7 +136,7 @@ check "... server01 serves alone" serves server01 server02
 
 start_afresh
 on_both allow_root_login prohibit-password && lab_serve_on server02
-as_alice=("Which servers" "$one,$two" "[root]" alice "$key2" y "password:" wrong "password:" "$password"
+as_alice=("Which servers" "$one,$two" "[root]" alice "$key2" y "Password of alice" wrong "Password of alice" "$password"
     "[share]" "" "[redis-server.service]" "" "[6379]" "" "[$LAB_FLOATING/24]" "" "[none]" ""
     "[redis-server]" "" "Send messages" "" "take over redis-server.service on server02? [")
 state >"$LAB_DIR/before"

@@ -178,6 +178,13 @@ void change_print_joining(const struct change *change)
         fprintf(out, "  - trust the host key of %s\n", node->name);
         new_print_account_plan(&change->wizard, node->name, node->ssh.user);
     }
+    for (int k = 0; k < change->n_groups; k++) {
+        if (change->group[k]->share_secret != NULL) {
+            fprintf(
+                out, "  - send the password of the share %s to %s\n", change->group[k]->share,
+                node->name);
+        }
+    }
     json_array_foreach(change->enabled, i, unit)
     {
         fprintf(out, "  - disable %s at boot on %s\n", json_string_value(unit), node->name);

@@ -16,6 +16,7 @@
  *   new_controller.c ranks the controller's machine last, and says what needs the controller
  *   new_pool.c       the further steps in a pool of controllers; also for change.h
  *   new_server.c     inspects and changes a server
+ *   facts/           validates what a server reports, and compares the servers' reports
  *   new_host_key.c   ssh host keys
  *   new_ssh.c        logins and sudo, using the OpenSSH programs
  *   new_account.c    the account with which Baton logs in to a Linux server
@@ -103,6 +104,7 @@ struct wizard {
     char *folder;            /* Directory of the configuration file. */
     struct config *existing; /* The current configuration; NULL if the file is new. */
     char *password;          /* Login password, from --password-file or a prompt; or NULL. */
+    int password_from;       /* Index of the first server that may get `password`. */
     bool lets_ssh_ask;       /* ssh itself prompts, such as for the passphrase of a key. */
     json_t *printed;         /* The findings that were printed, as keys. */
     int askpass;             /* memfd of the SSH_ASKPASS script, or -1. */
@@ -199,6 +201,11 @@ struct question {
 };
 
 bool new_get_answer(struct wizard *wizard, const struct question *question);
+/* Like that, for a proposal that the servers' facts of this `kind` do not support. Only the option
+ * or a person may answer. The other arguments are those of new_fail_dispute. */
+bool new_settle_dispute(
+    struct wizard *wizard, const struct question *question, const char *unit, const char *kind,
+    const char *subject);
 /* Fails with an error that says which option answers the question. */
 bool new_require_option(struct wizard *wizard, const char *question, const char *flag);
 bool new_is_valid_name(const char *text, const char *allowed, size_t size);
@@ -209,8 +216,9 @@ bool new_prompt_yes_no(struct wizard *wizard, const char *question, const char *
 bool new_confirm(
     struct wizard *wizard, const char *question, const char *flag,
     void (*explain)(const struct wizard *wizard));
-/* Prompts for a password without echo. Returns it malloc'd, or NULL at EOF. */
-char *new_prompt_password(struct wizard *wizard, const char *question);
+/* Prompts without echo for the password of `account`, and names the servers that get it: those from
+ * index `first` on. Returns it malloc'd, or NULL at EOF. */
+char *new_prompt_password(struct wizard *wizard, const char *account, int first);
 
 /* ---- new_units.c ---- */
 
@@ -227,10 +235,6 @@ const struct new_unit *new_get_ordered_unit(const struct wizard *wizard, int ran
 /* Returns the name of the configured group that manages the unit on the server, or NULL. */
 const char *new_find_unit_group(
     const struct wizard *wizard, const struct new_server *server, const char *unit);
-/* Returns a new object whose keys are the values that any server reported as "KIND UNIT VALUE". */
-json_t *new_list_unit_facts(const struct wizard *wizard, const char *unit, const char *kind);
-bool new_has_unit_fact(
-    const struct wizard *wizard, const char *unit, const char *kind, const char *value);
 /* Returns the mail policy's default port for the unit, or 0 if that policy lacks the unit. */
 int new_get_mail_port(const char *unit);
 /* Returns the port on which the mail policy can probe that unit, or 0. */
@@ -305,8 +309,6 @@ bool new_check_interfaces(struct wizard *wizard);
 
 bool new_set_disk(struct wizard *wizard, const char *answer);
 bool new_set_mount_point(struct wizard *wizard, const char *answer);
-/* Returns the first value of the disk property `kind` that any server has reported, or NULL. */
-const char *new_disk_property(const struct wizard *wizard, const char *kind);
 
 /* ---- new_fence.c ---- */
 
@@ -343,8 +345,8 @@ void new_print_pool_steps(const struct wizard *wizard);
 
 /* ---- new_server.c ---- */
 
-/* Runs an inspection function of the server's script, and stores the properties that it prints. The
- * arguments are those of new_ssh_run. */
+/* Runs an inspection function of the server's script, and passes its report to new_store_facts; an
+ * empty one if it fails. The arguments are those of new_ssh_run. */
 bool new_inspect_server(
     struct wizard *wizard, struct new_server *server, const char *what, const char *function,
     const char *first, const char *second);
@@ -361,6 +363,56 @@ bool new_inspect_unit(struct wizard *wizard, struct new_server *server, const ch
 bool new_control_units(
     struct wizard *wizard, struct new_server *server, const char *verb, const char *units);
 bool new_control_service(struct wizard *wizard, struct new_server *server, const char *verb);
+
+/* ---- facts/new_facts.c ---- */
+
+/* A fact is a line "NAME FIELD…" in the report of an inspection function. */
+struct new_fact_kind {
+    const char *function, *name;
+    bool (*field[4])(
+        const char *text); /* Ends with NULL. The last field is the rest of the line. */
+};
+
+/* These end with a row of zeros. */
+extern const struct new_fact_kind new_linux_facts[], new_windows_facts[];
+
+/* Replaces the server's facts of this function by the valid ones in `report`. */
+void new_store_facts(
+    const struct wizard *wizard, struct new_server *server, const char *function,
+    const char *report);
+
+/* ---- facts/new_agreement.c ---- */
+
+/* How well the servers support a value. A server's word may reach another server or the
+ * configuration only if all agree, or the administrator confirms it. Where only the active server
+ * can know a value, and the value can do no harm, it need only be unopposed. */
+enum new_support {
+    NEW_UNREPORTED,
+    NEW_REPORTED,  /* by some server, but another reports only other values */
+    NEW_UNOPPOSED, /* by all servers that report any value */
+    NEW_AGREED,    /* by all servers */
+};
+
+/* These take the facts "KIND UNIT VALUE", or "KIND VALUE" if `unit` is NULL. A list is a new object
+ * whose keys are the values. */
+enum new_support new_rate_fact(
+    const struct wizard *wizard, const char *unit, const char *kind, const char *value);
+json_t *new_list_server_facts(const struct new_server *server, const char *unit, const char *kind);
+json_t *new_list_facts(
+    const struct wizard *wizard, const char *unit, const char *kind, enum new_support least);
+/* Joins the values with commas, frees them, and returns their number. */
+size_t new_join_facts(json_t *values, char *list, size_t size);
+/* Fails with an error that quotes each server's values. `subject` says what they are. */
+bool new_fail_dispute(
+    struct wizard *wizard, const char *unit, const char *kind, const char *subject,
+    const char *advice);
+
+/* Returns the value of a kind that has only one, or NULL if no value has that support. */
+const char *new_get_fact(const struct wizard *wizard, const char *kind, enum new_support least);
+/* Fails like new_fail_dispute if a server reports that kind, but no value has that support. */
+bool new_check_fact(
+    struct wizard *wizard, const char *kind, enum new_support least, const char *subject,
+    const char *advice);
 
 /* ---- new_account.c ---- */
 
@@ -467,12 +519,13 @@ void new_print_winrm(
 
 /* Sets `has_nlb` if the floating address belongs to a Windows Network Load Balancing cluster. */
 void new_detect_nlb(struct wizard *wizard);
+/* Fails unless all servers have the addresses of the cluster that new_print_nlb prints. */
+bool new_check_nlb_addresses(struct wizard *wizard);
 void new_print_nlb(const struct wizard *wizard, FILE *out);
 /* Returns whether the group uses the policy smartermail-nlb.lua instead of a resource list. */
 bool new_is_smartermail(const struct wizard *wizard);
-/* Returns a SmarterMail setting of the active server (else of the first server), or NULL. */
-const char *new_smartermail_setting(const struct wizard *wizard, const char *kind);
-void new_report_smartermail(const struct wizard *wizard);
+/* Prints what was found. Fails unless SmarterMail is installed in the same way on all servers. */
+bool new_review_smartermail(struct wizard *wizard);
 void new_print_smartermail(const struct wizard *wizard, FILE *out);
 /* Prints that the next step is `baton init` or `baton migrate`. */
 void new_suggest_setup(const struct wizard *wizard);

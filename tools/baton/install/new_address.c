@@ -105,6 +105,11 @@ static bool choose_interface(
             "in another subnet, or one that a provider routes, see baton-cloud(7)",
             wizard->floating, server->name, server->address);
     }
+    if (floating->prefix < 0 && wizard->prefix != 0 && wizard->prefix != own.prefix) {
+        return new_fail_dispute(
+            wizard, NULL, "address", "the prefix of the floating address",
+            "Add it to the address: --address IP/PREFIX");
+    }
     text_copy(server->interface, sizeof server->interface, own.interface);
     wizard->prefix = floating->prefix > 0 ? floating->prefix : own.prefix;
     server->has_address = new_server_has_ip(server, wizard->floating);
@@ -134,6 +139,7 @@ bool new_set_address(struct wizard *wizard, const char *answer)
     int i;
 
     wizard->floating[0] = '\0';
+    wizard->prefix = 0;
     wizard->has_nlb = false;
     for (i = 0; i < wizard->n_servers; i++) {
         wizard->server[i].has_address = false;
@@ -165,7 +171,6 @@ bool new_set_address(struct wizard *wizard, const char *answer)
         }
         used = used || wizard->server[i].has_address;
     }
-    json_object_del(wizard->server->facts, "answers");
     return wizard->has_nlb || used ||
            (new_inspect_server(
                 wizard, wizard->server, "probe the address", "print_address_use", wizard->floating,

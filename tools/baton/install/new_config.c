@@ -90,8 +90,8 @@ static void print_parameter(FILE *out, const char *name, const char *value)
 
 static void print_disk(const struct wizard *wizard, FILE *out)
 {
-    const char *drbd = new_disk_property(wizard, "drbd");
-    const char *volume_group = new_disk_property(wizard, "volume-group");
+    const char *drbd = new_get_fact(wizard, "drbd", NEW_AGREED);
+    const char *volume_group = new_get_fact(wizard, "volume-group", NEW_AGREED);
 
     if (drbd != NULL) {
         new_print_escaped(out, "      <drbd name=\"", drbd, "\"/>\n");
@@ -104,7 +104,7 @@ static void print_disk(const struct wizard *wizard, FILE *out)
     fprintf(out, "      <ocf name=\"data\" agent=\"Filesystem\">\n");
     print_parameter(out, "device", wizard->device);
     print_parameter(out, "directory", wizard->directory);
-    print_parameter(out, "fstype", new_disk_property(wizard, "fstype"));
+    print_parameter(out, "fstype", new_get_fact(wizard, "fstype", NEW_UNOPPOSED));
     fprintf(out, "      </ocf>\n");
 }
 

@@ -36,30 +36,24 @@ static bool check_same_disk(struct wizard *wizard, const struct new_server *serv
                wizard->device);
 }
 
-const char *new_disk_property(const struct wizard *wizard, const char *kind)
+/* A server that has not activated the volume can't read the type of its file system. */
+static bool check_same_layers(struct wizard *wizard)
 {
-    const char *fact = NULL;
+    static const char advice[] = "Give --device a name that means the same disk on all servers";
 
-    for (int i = 0; fact == NULL && i < wizard->n_servers; i++) {
-        fact = new_get_property(&wizard->server[i], kind, 0);
-    }
-    return fact;
+    return new_check_fact(wizard, "drbd", NEW_AGREED, "the DRBD resource", advice) &&
+           new_check_fact(wizard, "volume-group", NEW_AGREED, "the volume group", advice) &&
+           new_check_fact(wizard, "fstype", NEW_UNOPPOSED, "the type of file system", advice);
 }
 
 bool new_set_disk(struct wizard *wizard, const char *answer)
 {
-    static const char *const kinds[] = {"identity", "drbd",   "volume-group", "system-id",
-                                        "fstype",   "target", "in-use",       "serial"};
-
     if (!parse_path(wizard, answer, wizard->device, "/dev/sdb")) {
         return false;
     }
     for (int i = 0; i < wizard->n_servers; i++) {
         struct new_server *server = &wizard->server[i];
 
-        for (size_t j = 0; j < sizeof kinds / sizeof kinds[0]; j++) {
-            json_object_del(server->facts, kinds[j]);
-        }
         if (!new_inspect_server(
                 wizard, server, "inspect the disk", "print_disk_facts", wizard->device, "") ||
             !check_same_disk(wizard, server)) {
@@ -67,14 +61,18 @@ bool new_set_disk(struct wizard *wizard, const char *answer)
         }
         server->has_disk = new_has_property(server, "in-use", "yes");
     }
-    if (new_disk_property(wizard, "drbd") == NULL && new_disk_property(wizard, "serial") == NULL) {
+    if (!check_same_layers(wizard)) {
+        return false;
+    }
+    if (new_get_fact(wizard, "drbd", NEW_AGREED) == NULL &&
+        new_get_fact(wizard, "serial", NEW_REPORTED) == NULL) {
         fprintf(
             wizard->out,
             "warning: Baton can't tell whether %s is one disk, or a clone on each server. Make "
             "sure that it is shared.\n",
             wizard->device);
     }
-    return new_disk_property(wizard, "fstype") != NULL ||
+    return new_get_fact(wizard, "fstype", NEW_UNOPPOSED) != NULL ||
            new_fail(
                wizard, BATON_REFUSED,
                "no server can read a file system on %s. Make one, or activate the volume on one "
@@ -98,7 +96,7 @@ bool new_set_mount_point(struct wizard *wizard, const char *answer)
                 "%s is mounted on %s on %s. Give that directory, or unmount the device",
                 wizard->device, target, server->name);
         }
-        if (server->n_running > 0 && new_disk_property(wizard, "target") == NULL) {
+        if (server->n_running > 0 && new_get_fact(wizard, "target", NEW_REPORTED) == NULL) {
             return new_fail(
                 wizard, BATON_REFUSED,
                 "%s runs on %s, but %s is not mounted. Stop it, and move its data to that disk",

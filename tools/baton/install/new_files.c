@@ -24,17 +24,44 @@ static bool is_covered(json_t *paths, const char *path)
     return false;
 }
 
+/* A path that is missing on a server must be compared too, so it is enough that all servers would
+ * look there. */
+static bool is_confirmed(const struct wizard *wizard, const char *path)
+{
+    for (int i = 0; i < wizard->n_servers; i++) {
+        if (!new_has_property(&wizard->server[i], "named-path", path)) {
+            fprintf(
+                wizard->out,
+                "warning: %s is not compared, because the service on %s does not name it. To "
+                "compare it, use --same-files.\n",
+                path, wizard->server[i].name);
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Joins the paths that the servers have reported as `kind`, as far as they fit. The mail policy
  * compares the configuration of its units itself. */
-static void join_paths(const struct wizard *wizard, const char *kind, char list[NEW_PATHS_SIZE])
+static void join_paths(
+    const struct wizard *wizard, const char *kind, enum new_support least,
+    char list[NEW_PATHS_SIZE])
 {
     struct text_buffer out = {list, NEW_PATHS_SIZE, 0};
     json_t *paths = json_object(), *value;
     const char *path;
+    void *next;
 
     for (int i = 0; i < wizard->n_units; i++) {
         if (!new_is_in_mail_policy(wizard, &wizard->units[i])) {
-            json_object_update_new(paths, new_list_unit_facts(wizard, wizard->units[i].name, kind));
+            json_object_update_new(
+                paths, new_list_facts(wizard, wizard->units[i].name, kind, least));
+        }
+    }
+    json_object_foreach_safe(paths, next, path, value)
+    {
+        if (least != NEW_AGREED && !is_confirmed(wizard, path)) {
+            json_object_del(paths, path);
         }
     }
     json_object_foreach(paths, path, value)
@@ -51,7 +78,7 @@ bool new_choose_same_files(struct wizard *wizard)
     const char *given = wizard->args->same_files;
 
     if (given == NULL) {
-        join_paths(wizard, "configuration", wizard->same_files);
+        join_paths(wizard, "configuration", NEW_REPORTED, wizard->same_files);
     } else if (strcmp(given, NEW_NONE) == 0) {
         return true;
     } else if (wizard->on_windows || given[0] != '/' || strlen(given) >= NEW_PATHS_SIZE) {
@@ -62,7 +89,7 @@ bool new_choose_same_files(struct wizard *wizard)
     } else {
         text_copy(wizard->same_files, sizeof wizard->same_files, given);
     }
-    join_paths(wizard, "own-secret", wizard->accepted);
+    join_paths(wizard, "own-secret", NEW_AGREED, wizard->accepted);
     return true;
 }
 

@@ -113,11 +113,10 @@ char *new_require_password(struct wizard *wizard, const char *user, const char *
 {
     char question[2 * NEW_WORD_SIZE];
 
-    snprintf(
-        question, sizeof question, "Password of %s%s", user, new_can_prompt(wizard) ? "" : "?");
     if (new_can_prompt(wizard)) {
-        return new_prompt_password(wizard, question);
+        return new_prompt_password(wizard, user, 0);
     }
+    snprintf(question, sizeof question, "Password of %s?", user);
     new_require_option(wizard, question, flag);
     return NULL;
 }
@@ -165,7 +164,12 @@ static bool log_in(
 {
     if (wizard->on_windows) {
         reuse_account(wizard, known != NULL ? known : wizard->model);
-        return prompt_login(wizard) && fprintf(wizard->out, "Inspecting %s.\n", server->host) > 0;
+        if (!prompt_login(wizard)) {
+            return false;
+        }
+        fprintf(
+            wizard->out, "Inspecting %s, with the password of %s.\n", server->host, wizard->user);
+        return true;
     }
     if (known != NULL && new_ssh_reuse_login(wizard, server, known, true)) {
         fprintf(wizard->out, "Baton knows %s, and its key works there.\n", known->name);

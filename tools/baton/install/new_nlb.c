@@ -25,9 +25,6 @@ static bool is_member(const struct wizard *wizard, const struct new_server *serv
 
 static bool inspect_nlb(struct wizard *wizard, struct new_server *server)
 {
-    json_object_del(server->facts, "cluster");
-    json_object_del(server->facts, "started");
-    json_object_del(server->facts, "obstacle");
     return new_inspect_server(
         wizard, server, "inspect NLB", "print_nlb_state", server->interface, "");
 }
@@ -103,17 +100,33 @@ static void print_commands(FILE *out, const char *commands)
 
 /* ---- The question and the plan ---- */
 
+/* The commands have the name in single quotes, so it may be several words, as in Ethernet 2. */
+static bool check_interface(struct wizard *wizard, const struct new_server *server)
+{
+    char name[NEW_WORD_SIZE], *rest = name;
+
+    text_copy(name, sizeof name, server->interface);
+    while (rest != NULL) {
+        if (!text_is_plain(strsep(&rest, " "))) {
+            return new_fail(
+                wizard, BATON_REFUSED,
+                "the interface %s of %s can't be named in a command. Rename it, with only ASCII "
+                "letters, digits and spaces",
+                server->interface, server->name);
+        }
+    }
+    return true;
+}
+
 static bool plan_server(struct wizard *wizard, struct new_server *server)
 {
     char *planned;
 
-    if (strpbrk(server->interface, "'\n") != NULL || strstr(server->interface, "\xE2\x80")) {
-        return new_fail(
-            wizard, BATON_REFUSED, "the interface %s of %s has a quote in its name. Rename it",
-            server->interface, server->name);
-    }
     if (!server->joins_nlb) {
         return true;
+    }
+    if (!check_interface(wizard, server) || !check_interface(wizard, find_founder(wizard))) {
+        return false;
     }
     if (!inspect_nlb(wizard, server)) {
         return false;
@@ -133,9 +146,11 @@ static bool plan_server(struct wizard *wizard, struct new_server *server)
 static bool plan_cluster(struct wizard *wizard)
 {
     for (int i = 0; i < wizard->n_servers; i++) {
+        wizard->server[i].joins_nlb = !is_member(wizard, &wizard->server[i]);
+    }
+    for (int i = 0; i < wizard->n_servers; i++) {
         struct new_server *server = &wizard->server[i];
 
-        server->joins_nlb = !is_member(wizard, server);
         if (!wizard->has_nlb && server->runs && !wizard->server->runs) {
             return new_fail(
                 wizard, BATON_REFUSED,
@@ -228,7 +243,6 @@ static bool run_task(
     int64_t end_ms = client_now_ms() + TASK_MS;
 
     /* The interruption may take the answer to any request, so only the task's result counts. */
-    json_object_del(server->facts, "result");
     new_inspect_server(wizard, server, "start a task", "start_task", commands, undo);
     while (new_get_property(server, "result", 0) == NULL ? true : !inspect_nlb(wizard, server)) {
         if (new_interrupted || client_now_ms() >= end_ms) {
@@ -343,5 +357,5 @@ bool new_set_up_nlb(struct wizard *wizard)
     for (server = wizard->server; ok && server < end; server++) {
         ok = !server->joins_nlb || join_cluster(wizard, server);
     }
-    return ok;
+    return ok && (!wizard->has_nlb || new_check_nlb_addresses(wizard));
 }

@@ -1,6 +1,8 @@
 /* Gets the answer to a question from its option, its default or the terminal. */
 #include "new.h"
 
+#include "base/names.h"
+
 #include <poll.h>
 #include <string.h>
 #include <termios.h>
@@ -75,17 +77,20 @@ bool new_prompt_yes_no(struct wizard *wizard, const char *question, const char *
     return new_confirm(wizard, question, flag, NULL);
 }
 
-char *new_prompt_password(struct wizard *wizard, const char *question)
+char *new_prompt_password(struct wizard *wizard, const char *account, int first)
 {
     struct termios before, hidden;
-    char line[1024];
+    char line[1024], hosts[SITE_NODES_MAX * (NEW_WORD_SIZE + 2)] = "";
     bool ok;
 
+    for (int i = first; i < wizard->n_servers; i++) {
+        names_append(hosts, sizeof hosts, wizard->server[i].host);
+    }
     tcgetattr(STDIN_FILENO, &before);
     hidden = before;
     hidden.c_lflag = (hidden.c_lflag & ~(tcflag_t)ECHO) | ECHONL;
     tcsetattr(STDIN_FILENO, TCSANOW, &hidden);
-    fprintf(wizard->out, "%s: ", question);
+    fprintf(wizard->out, "Password of %s (will be sent to %s): ", account, hosts);
     ok = read_answer(wizard, line, sizeof line);
     tcsetattr(STDIN_FILENO, TCSANOW, &before);
     return ok ? strdup(line) : NULL;
@@ -128,6 +133,25 @@ bool new_get_answer(struct wizard *wizard, const struct question *question)
         }
         fprintf(wizard->out, "%s\n", wizard->error.text);
     }
+}
+
+bool new_settle_dispute(
+    struct wizard *wizard, const struct question *question, const char *unit, const char *kind,
+    const char *subject)
+{
+    struct question open = *question;
+    char advice[NEW_WORD_SIZE];
+
+    open.fallback = NULL;
+    if (question->given == NULL) {
+        snprintf(advice, sizeof advice, "Answer with %s", question->flag);
+        if (!new_can_prompt(wizard)) {
+            return new_fail_dispute(wizard, unit, kind, subject, advice);
+        }
+        new_fail_dispute(wizard, unit, kind, subject, "Check the proposal");
+        fprintf(wizard->out, "warning: %s.\n", wizard->error.text);
+    }
+    return new_get_answer(wizard, &open);
 }
 
 /* Checks the length and characters of a name. The first must be a letter or digit, so that no

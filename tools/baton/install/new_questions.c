@@ -74,27 +74,18 @@ static bool is_taken(const struct wizard *wizard, const char *kind, const char *
     return new_find_address_group(wizard, fact) != NULL;
 }
 
-/* Prints, as suggested answers, the values of the server property `kind` that at least `least`
- * servers have. Returns the first value, or NULL. */
+/* Prints, as suggested answers, the values of the server property `kind` that have at least this
+ * support. Returns the first value, or NULL. */
 static const char *print_suggestions(
-    struct wizard *wizard, const char *kind, int least, const char *title)
+    struct wizard *wizard, const char *kind, enum new_support least, const char *title)
 {
-    json_t *counts = json_object();
+    json_t *values = new_list_facts(wizard, NULL, kind, least);
     const char *fact, *first = NULL;
     char list[1024] = "";
-    size_t j;
-    int i, k;
 
-    for (i = 0; i < wizard->n_servers; i++) {
-        for (j = 0; (fact = new_get_property(&wizard->server[i], kind, j)) != NULL; j++) {
-            int count = 0;
-
-            for (k = 0; k < wizard->n_servers; k++) {
-                count += new_has_property(&wizard->server[k], kind, fact);
-            }
-            if (count >= least && json_object_get(counts, fact) == NULL &&
-                !is_taken(wizard, kind, fact)) {
-                json_object_set_new(counts, fact, json_true());
+    for (int i = 0; i < wizard->n_servers; i++) {
+        for (size_t j = 0; (fact = new_get_property(&wizard->server[i], kind, j)) != NULL; j++) {
+            if (json_object_del(values, fact) == 0 && !is_taken(wizard, kind, fact)) {
                 names_append(list, sizeof list, fact);
                 first = first != NULL ? first : fact;
             }
@@ -103,7 +94,7 @@ static const char *print_suggestions(
     if (first != NULL) {
         fprintf(wizard->out, "%s: %s\n", title, list);
     }
-    json_decref(counts);
+    json_decref(values);
     return first;
 }
 
@@ -121,12 +112,7 @@ static bool find_candidate_units(struct wizard *wizard)
 
 static bool is_likely_service(const struct wizard *wizard, const char *unit)
 {
-    for (int i = 0; i < wizard->n_servers; i++) {
-        if (new_has_property(&wizard->server[i], "likely", unit)) {
-            return true;
-        }
-    }
-    return wizard->on_windows;
+    return wizard->on_windows || new_rate_fact(wizard, NULL, "likely", unit) != NEW_UNREPORTED;
 }
 
 static bool prompt_service(struct wizard *wizard)
@@ -138,19 +124,14 @@ static bool prompt_service(struct wizard *wizard)
     } else if (!find_candidate_units(wizard)) {
         return false;
     } else {
-        unit.suggestion = print_suggestions(wizard, "unit", 1, "Services found");
+        unit.suggestion = print_suggestions(wizard, "unit", NEW_REPORTED, "Services found");
         if (unit.suggestion != NULL && !is_likely_service(wizard, unit.suggestion)) {
             unit.suggestion = NULL;
         }
-        unit.fallback = new_get_property(wizard->server, "smartermail", 0);
+        unit.fallback = new_get_fact(wizard, "smartermail", NEW_AGREED);
     }
-    if (!new_get_answer(wizard, &unit)) {
-        return false;
-    }
-    if (new_is_smartermail(wizard)) {
-        new_report_smartermail(wizard);
-    }
-    return new_prompt_companions(wizard);
+    return new_get_answer(wizard, &unit) && new_review_smartermail(wizard) &&
+           new_prompt_companions(wizard);
 }
 
 /* ---- Storage, address, fence and group name ---- */
@@ -169,7 +150,6 @@ static bool set_share_path(struct wizard *wizard, const char *answer)
             wizard, BATON_INVALID, "%s is not an absolute path, like /srv/shared", answer);
     }
     for (i = 0; i < wizard->n_servers; i++) {
-        json_object_del(wizard->server[i].facts, "mounted");
         if (!new_inspect_server(
                 wizard, &wizard->server[i], "use the shared directory", "print_mount_state", answer,
                 "")) {
@@ -230,15 +210,19 @@ static bool prompt_windows_share(struct wizard *wizard)
         wizard->user,
         wizard->user,
         set_share_login};
+    bool is_disputed, ok;
 
-    share.suggestion =
-        print_suggestions(wizard, "share", 1, "Share in SmarterMail's failover settings");
+    share.suggestion = print_suggestions(
+        wizard, "share", NEW_REPORTED, "Share in SmarterMail's failover settings");
+    is_disputed = share.suggestion != NULL &&
+                  new_rate_fact(wizard, NULL, "share", share.suggestion) != NEW_AGREED;
     if (share.suggestion == NULL && !new_is_smartermail(wizard)) {
         share.suggestion = NEW_NONE;
     }
     share.fallback = share.suggestion;
-    return new_get_answer(wizard, &share) &&
-           (wizard->share[0] == '\0' || new_get_answer(wizard, &user));
+    ok = is_disputed ? new_settle_dispute(wizard, &share, NULL, "share", "the share")
+                     : new_get_answer(wizard, &share);
+    return ok && (wizard->share[0] == '\0' || new_get_answer(wizard, &user));
 }
 
 static bool prompt_share_path(struct wizard *wizard)
@@ -252,8 +236,7 @@ static bool prompt_share_path(struct wizard *wizard)
         set_share_path};
 
     if (share.given == NULL) {
-        share.suggestion =
-            print_suggestions(wizard, "mount", wizard->n_servers, "Mounted on all servers");
+        share.suggestion = print_suggestions(wizard, "mount", NEW_AGREED, "Mounted on all servers");
         share.suggestion = share.suggestion != NULL ? share.suggestion : NEW_NONE;
     }
     return new_get_answer(wizard, &share);
@@ -270,12 +253,17 @@ static bool prompt_disk(struct wizard *wizard)
 
     if (device.given == NULL) {
         device.suggestion =
-            print_suggestions(wizard, "disk", wizard->n_servers, "Disks that all servers see");
+            print_suggestions(wizard, "disk", NEW_AGREED, "Disks that all servers see");
     }
     if (!new_get_answer(wizard, &device)) {
         return false;
     }
-    directory.suggestion = directory.fallback = new_disk_property(wizard, "target");
+    /* Only one server has mounted the disk. Its word alone could put its files into /etc of
+     * another. */
+    directory.suggestion = new_get_fact(wizard, "target", NEW_REPORTED);
+    if (directory.suggestion != NULL && !new_can_prompt(wizard)) {
+        return new_settle_dispute(wizard, &directory, NULL, "target", "the mount point");
+    }
     return new_get_answer(wizard, &directory);
 }
 
@@ -319,7 +307,7 @@ static bool prompt_address(struct wizard *wizard)
         "Which floating address shall clients use (a free one, or none)?", "--address",
         wizard->args->address, .set = new_set_address};
     const char *cluster =
-        print_suggestions(wizard, "cluster", 1, "NLB clusters and their interfaces");
+        print_suggestions(wizard, "cluster", NEW_REPORTED, "NLB clusters and their interfaces");
     char ip[INET6_ADDRSTRLEN];
 
     if (cluster != NULL) {
@@ -327,10 +315,15 @@ static bool prompt_address(struct wizard *wizard)
         address.text = "Which address shall clients use?";
         address.suggestion = ip;
         address.fallback = new_get_property(wizard->server, "cluster", 1) == NULL ? ip : NULL;
+        for (int i = 0; i < wizard->n_servers; i++) {
+            if (new_find_property(&wizard->server[i], "cluster", ip, '/') == NULL) {
+                return new_settle_dispute(wizard, &address, NULL, "cluster", "the NLB cluster");
+            }
+        }
     } else if (address.given == NULL) {
-        print_suggestions(wizard, "address", 1, "Addresses of the servers");
+        print_suggestions(wizard, "address", NEW_REPORTED, "Addresses of the servers");
         address.suggestion = print_suggestions(
-            wizard, "secondary", 1,
+            wizard, "secondary", NEW_REPORTED,
             "Secondary IP addresses, which may already serve as floating addresses");
     }
     return new_get_answer(wizard, &address);

@@ -2,9 +2,6 @@
  * Windows of new_server.ps1. */
 #include "new.h"
 
-#include "base/text.h"
-
-#include <stdlib.h>
 #include <string.h>
 
 static bool run_function(
@@ -27,25 +24,10 @@ bool new_inspect_server(
     const char *first, const char *second)
 {
     struct new_output output;
-    char *line, *rest;
-    json_t *found;
+    bool ok = run_function(wizard, server, what, function, first, second, &output);
 
-    if (!run_function(wizard, server, what, function, first, second, &output)) {
-        return false;
-    }
-    found = json_object();
-    text_repair_utf8(output.out);
-    for (line = strtok_r(output.out, "\n", &rest); line != NULL;
-         line = strtok_r(NULL, "\n", &rest)) {
-        const char *kind = strsep(&line, " ");
-
-        if (json_object_get(found, kind) == NULL) {
-            json_object_set_new(found, kind, json_array());
-        }
-        json_array_append_new(json_object_get(found, kind), text_to_json(line != NULL ? line : ""));
-    }
-    json_object_update_new(server->facts, found);
-    return true;
+    new_store_facts(wizard, server, function, ok ? output.out : "");
+    return ok;
 }
 
 const char *new_get_property(const struct new_server *server, const char *kind, size_t index)

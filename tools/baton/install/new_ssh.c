@@ -219,6 +219,8 @@ static bool run_as_user(
     const struct wizard *wizard, const struct new_server *server, const char *command,
     const char *input, struct new_output *output)
 {
+    bool gets_password =
+        wizard->password != NULL && server >= wizard->server + wizard->password_from;
     struct ssh_args words = {0};
     bool ok;
 
@@ -229,10 +231,10 @@ static bool run_as_user(
     if (server->login != NULL) {
         return run_ssh(wizard, server, &words, NULL, command, input, output);
     }
-    if (wizard->password != NULL || wizard->lets_ssh_ask) {
+    if (gets_password || wizard->lets_ssh_ask) {
         ssh_args_add_option(&words, "BatchMode=no");
     }
-    if (wizard->password != NULL && !wizard->lets_ssh_ask) {
+    if (gets_password && !wizard->lets_ssh_ask) {
         char *askpass = text_format_alloc("/proc/%d/fd/%d", (int)getpid(), wizard->askpass);
 
         ssh_args_add_option(&words, "NumberOfPasswordPrompts=1");
@@ -248,11 +250,14 @@ static bool run_as_user(
     return ok;
 }
 
-/* Asks for the administrator's password, which then is also tried for sudo and on other servers. */
-static bool replace_password(struct wizard *wizard, const char *question)
+/* Asks for the administrator's password, which then is tried for the login and for sudo, on this
+ * server and on the later ones. An earlier server could get it by ending its connection. */
+static bool replace_password(
+    struct wizard *wizard, const struct new_server *server, const char *account)
 {
     free(wizard->password);
-    wizard->password = new_prompt_password(wizard, question);
+    wizard->password_from = (int)(server - wizard->server);
+    wizard->password = new_prompt_password(wizard, account, wizard->password_from);
     return wizard->password != NULL;
 }
 
@@ -274,7 +279,7 @@ static bool try_sudo(struct wizard *wizard, struct new_server *server, struct ne
 static bool check_sudo_access(struct wizard *wizard, struct new_server *server)
 {
     struct new_output output;
-    char question[3 * NEW_WORD_SIZE];
+    char account[2 * NEW_WORD_SIZE];
     bool ok;
 
     if (run_as_user(wizard, server, "sudo -n true", NULL, &output)) {
@@ -294,11 +299,10 @@ static bool check_sudo_access(struct wizard *wizard, struct new_server *server)
     }
     snprintf(
         output.last_error, sizeof output.last_error, "a password is required (--password-file)");
-    snprintf(
-        question, sizeof question, "Password of %s for sudo on %s", wizard->user, server->host);
+    snprintf(account, sizeof account, "%s for sudo", wizard->user);
     ok = try_sudo(wizard, server, &output);
     for (int i = 0; !ok && i < PASSWORD_TRIES && may_ask_password(wizard); i++) {
-        if (!replace_password(wizard, question)) {
+        if (!replace_password(wizard, server, account)) {
             return false;
         }
         ok = try_sudo(wizard, server, &output);
@@ -326,17 +330,16 @@ static bool try_login(
 static bool authenticate(
     struct wizard *wizard, const struct new_server *server, struct new_output *output)
 {
-    char question[3 * NEW_WORD_SIZE];
     bool ok = try_login(wizard, server, output);
 
-    snprintf(question, sizeof question, "%s@%s's password", wizard->user, server->host);
     for (int i = 0; !ok && i < PASSWORD_TRIES && may_ask_password(wizard); i++) {
         bool takes_password = output->takes_password;
 
         if (i > 0 && output->account_refused) {
             fprintf(wizard->out, "Refused. To use a key with a passphrase, just press Enter.\n");
         }
-        if (!output->account_refused || (takes_password && !replace_password(wizard, question))) {
+        if (!output->account_refused ||
+            (takes_password && !replace_password(wizard, server, wizard->user))) {
             return false;
         }
         if (takes_password && wizard->password[0] != '\0') {

@@ -95,48 +95,41 @@ static bool check_unmanaged(
 
 /* ---- Inspecting a unit ---- */
 
-json_t *new_list_unit_facts(const struct wizard *wizard, const char *unit, const char *kind)
-{
-    json_t *values = json_object();
-    size_t len = strlen(unit);
-    const char *fact;
-
-    for (int i = 0; i < wizard->n_servers; i++) {
-        for (size_t j = 0; (fact = new_get_property(&wizard->server[i], kind, j)) != NULL; j++) {
-            if (strncmp(fact, unit, len) == 0 && fact[len] == ' ') {
-                json_object_set_new(values, fact + len + 1, json_true());
-            }
-        }
-    }
-    return values;
-}
-
-bool new_has_unit_fact(
-    const struct wizard *wizard, const char *unit, const char *kind, const char *value)
-{
-    json_t *values = new_list_unit_facts(wizard, unit, kind);
-    bool found = json_object_get(values, value) != NULL;
-
-    json_decref(values);
-    return found;
-}
-
 /* Fails for a unit that is meant to exit, because Baton would take each exit for a failure. */
 static bool check_not_job(struct wizard *wizard, const struct new_server *server)
 {
-    const char *timer = new_get_property(server, "job", 0);
     const char *advice = "Guard its timer instead: --unit ";
+    char timers[NEW_WORD_SIZE];
 
-    if (timer == NULL) {
+    if (!new_has_property(server, "job", "yes")) {
         return true;
     }
-    if (timer[0] == '\0') {
+    if (new_join_facts(new_list_server_facts(server, NULL, "timer"), timers, sizeof timers) == 0) {
         advice =
             "Give it a timer and guard that, or set RemainAfterExit=yes if it has a lasting effect";
     }
     return new_fail(
         wizard, BATON_REFUSED, "%s is a one-shot job, which Baton would run again and again. %s%s",
-        new_get_property(server, "Id", 0), advice, timer);
+        new_get_property(server, "Id", 0), advice, timers);
+}
+
+/* An alias like redis.service exists only while its unit is enabled. Returns the real name that the
+ * first server has reported if this server's unit file has the alias too, and else `name`. */
+static const char *resolve_alias(struct wizard *wizard, struct new_server *server, const char *name)
+{
+    const char *id = new_get_property(wizard->server, "Id", 0);
+    char service[2 * NEW_WORD_SIZE];
+
+    if (wizard->on_windows || server == wizard->server ||
+        !new_inspect_server(wizard, server, "inspect the unit", "print_unit_names", id, "")) {
+        return name;
+    }
+    snprintf(service, sizeof service, "%s.service", name);
+    if (new_has_property(server, "unit-name", name) ||
+        new_has_property(server, "unit-name", service)) {
+        return id;
+    }
+    return name;
 }
 
 static bool inspect_unit_on(struct wizard *wizard, struct new_unit *unit, int index)
@@ -144,9 +137,8 @@ static bool inspect_unit_on(struct wizard *wizard, struct new_unit *unit, int in
     struct new_server *server = &wizard->server[index];
     const char *relative;
 
-    json_object_del(server->facts, "relative");
-    json_object_del(server->facts, "job");
-    if (!new_inspect_unit(wizard, server, unit->name) || !check_not_job(wizard, server)) {
+    if (!new_inspect_unit(wizard, server, resolve_alias(wizard, server, unit->name)) ||
+        !check_not_job(wizard, server)) {
         return false;
     }
     if (new_has_property(server, "hollow", "yes")) {
@@ -156,8 +148,6 @@ static bool inspect_unit_on(struct wizard *wizard, struct new_unit *unit, int in
             "unit that does the work; see: systemctl list-units --all '%.*s@*'",
             unit->name, server->name, (int)strcspn(unit->name, "."), unit->name);
     }
-    /* Use the real name: an alias like redis.service vanishes when the unit is disabled. */
-    text_copy(unit->name, sizeof unit->name, new_get_property(server, "Id", 0));
     unit->on[index].runs = server->runs;
     unit->on[index].is_complete = server->runs && !new_has_property(server, "complete", "no");
     unit->on[index].enabled = server->enabled;
@@ -166,9 +156,10 @@ static bool inspect_unit_on(struct wizard *wizard, struct new_unit *unit, int in
             return false;
         }
     }
-    return check_unmanaged(wizard, server, unit->name);
+    return check_unmanaged(wizard, server, new_get_property(server, "Id", 0));
 }
 
+/* Also replaces the unit's name by the real one, which outlasts an alias. */
 static bool inspect_unit(struct wizard *wizard, struct new_unit *unit)
 {
     for (int i = 0; i < wizard->n_servers; i++) {
@@ -176,6 +167,12 @@ static bool inspect_unit(struct wizard *wizard, struct new_unit *unit)
             return false;
         }
     }
+    if (!new_check_fact(
+            wizard, "Id", NEW_AGREED, "the real name of the service",
+            "Give --unit the name that it has on all servers")) {
+        return false;
+    }
+    text_copy(unit->name, sizeof unit->name, new_get_fact(wizard, "Id", NEW_AGREED));
     return true;
 }
 
@@ -183,9 +180,8 @@ static bool inspect_unit(struct wizard *wizard, struct new_unit *unit)
  * include every instance that is created later. */
 static bool choose_instance(struct wizard *wizard, struct new_unit *unit)
 {
-    char names[sizeof wizard->unit] = "";
-    json_t *instances, *unused;
-    const char *name;
+    char names[sizeof wizard->unit];
+    json_t *instances;
     size_t count;
 
     for (int i = 0; !wizard->on_windows && i < wizard->n_servers; i++) {
@@ -195,25 +191,27 @@ static bool choose_instance(struct wizard *wizard, struct new_unit *unit)
             return false;
         }
     }
-    instances = new_list_unit_facts(wizard, unit->name, "serving-instance");
+    instances = new_list_facts(wizard, unit->name, "serving-instance", NEW_REPORTED);
     if (json_object_size(instances) == 0) {
-        json_object_update_new(instances, new_list_unit_facts(wizard, unit->name, "instance"));
+        json_object_update_new(
+            instances, new_list_facts(wizard, unit->name, "instance", NEW_REPORTED));
     }
-    json_object_foreach(instances, name, unused)
-    {
-        names_append(names, sizeof names, name);
+    count = new_join_facts(instances, names, sizeof names);
+    if (count == 0) {
+        return true;
     }
-    count = json_object_size(instances);
-    json_decref(instances);
     if (count > 1) {
         return new_fail(
             wizard, BATON_REFUSED, "%s only starts its instances. Name those to guard: %s",
             unit->name, names);
     }
-    if (count == 1) {
-        fprintf(wizard->out, "The instance of %s is %s.\n", unit->name, names);
-        text_copy(unit->name, sizeof unit->name, names);
+    if (new_rate_fact(wizard, unit->name, "instance", names) != NEW_AGREED) {
+        return new_fail_dispute(
+            wizard, unit->name, "instance", "the instance of the service",
+            "Name the instance to guard with --unit");
     }
+    fprintf(wizard->out, "The instance of %s is %s.\n", unit->name, names);
+    text_copy(unit->name, sizeof unit->name, names);
     return true;
 }
 
@@ -223,7 +221,8 @@ static bool has_unit(const struct wizard *wizard, const char *name)
     for (int i = 0; i < wizard->n_units; i++) {
         const char *other = wizard->units[i].name;
 
-        if (strcmp(other, name) == 0 || new_has_unit_fact(wizard, other, "includes", name)) {
+        if (strcmp(other, name) == 0 ||
+            new_rate_fact(wizard, other, "includes", name) == NEW_AGREED) {
             return true;
         }
     }
@@ -301,7 +300,7 @@ bool new_set_units(struct wizard *wizard, const char *answer)
     }
     wizard->n_named = wizard->n_units;
     for (int i = 0; wizard->n_units > 1 && i < wizard->n_units; i++) {
-        if (new_has_property(wizard->server, "smartermail", wizard->units[i].name)) {
+        if (new_rate_fact(wizard, NULL, "smartermail", wizard->units[i].name) != NEW_UNREPORTED) {
             return new_fail(
                 wizard, BATON_INVALID, "name only %s, and add other services to %s later",
                 wizard->units[i].name, wizard->file);
@@ -338,12 +337,31 @@ static bool may_propose(const struct wizard *wizard, const char *kind, const cha
     return !has_unit(wizard, name);
 }
 
+/* A companion usually runs on one server only. The others confirm it if it is in the package of the
+ * service there. Postfix and Dovecot are known to belong together. */
+static bool is_confirmed(const struct wizard *wizard, const char *name)
+{
+    if (new_get_mail_port(name) != 0 && new_get_mail_port(wizard->units[0].name) != 0) {
+        return true;
+    }
+    for (int i = 0; i < wizard->n_servers; i++) {
+        const struct new_server *server = &wizard->server[i];
+
+        if (new_find_property(server, "companion", name, ' ') == NULL &&
+            !new_has_property(server, "sibling", name)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Prints why the units of this kind of fact may belong to the service, and appends them to `list`.
- * Skips the keys of `printed`, and adds to them. */
-static void print_related_units(
+ * Skips the keys of `printed`, and adds to them. Returns true if all servers confirm the list. */
+static bool print_related_units(
     const struct wizard *wizard, const char *kind, json_t *printed, char *list, size_t size)
 {
     char name[NEW_WORD_SIZE];
+    bool are_confirmed = true;
     const char *fact;
 
     for (int i = 0; i < wizard->n_servers; i++) {
@@ -355,9 +373,11 @@ static void print_related_units(
                 json_object_set_new(printed, name, json_true());
                 names_append(list, size, name);
                 fprintf(wizard->out, "On %s, %s.\n", server->name, fact);
+                are_confirmed &= is_confirmed(wizard, name);
             }
         }
     }
+    return are_confirmed;
 }
 
 bool new_prompt_companions(struct wizard *wizard)
@@ -371,8 +391,8 @@ bool new_prompt_companions(struct wizard *wizard)
         list,
         set_companions};
     json_t *printed = json_object();
+    bool are_confirmed = print_related_units(wizard, "companion", printed, list, sizeof list);
 
-    print_related_units(wizard, "companion", printed, list, sizeof list);
     print_related_units(wizard, "neighbour", printed, neighbours, sizeof neighbours);
     json_decref(printed);
     if (question.given != NULL) {
@@ -386,6 +406,10 @@ bool new_prompt_companions(struct wizard *wizard)
     }
     if (list[0] == '\0') {
         text_copy(list, sizeof list, NEW_NONE);
+    }
+    if (!are_confirmed) {
+        return new_settle_dispute(
+            wizard, &question, NULL, "companion", "the other units of the service");
     }
     return new_get_answer(wizard, &question);
 }
@@ -409,7 +433,7 @@ static bool listens_on(const struct wizard *wizard, const struct new_unit *unit,
 
     snprintf(text, sizeof text, "%d", port);
     new_find_listener(wizard, unit, port, address);
-    return new_has_unit_fact(wizard, unit->name, "listens", text) &&
+    return new_rate_fact(wizard, unit->name, "listens", text) != NEW_UNREPORTED &&
            strcmp(address, new_find_instance(wizard, unit)->address) == 0;
 }
 

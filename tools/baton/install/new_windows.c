@@ -37,6 +37,26 @@ void new_detect_nlb(struct wizard *wizard)
     }
 }
 
+bool new_check_nlb_addresses(struct wizard *wizard)
+{
+    const char *interface = find_nlb_interface(wizard->server, wizard->floating), *fact;
+    char address[NEW_WORD_SIZE];
+
+    for (size_t i = 0; (fact = new_get_property(wizard->server, "cluster", i)) != NULL; i++) {
+        bool is_printed = strcmp(strchr(fact, ' ') + 1, interface) == 0;
+
+        snprintf(address, sizeof address, "%.*s", (int)strcspn(fact, " "), fact);
+        for (int k = 1; is_printed && k < wizard->n_servers; k++) {
+            if (new_find_property(&wizard->server[k], "cluster", address, ' ') == NULL) {
+                return new_fail_dispute(
+                    wizard, NULL, "cluster", "the addresses of the NLB cluster",
+                    "Give all its nodes the same addresses");
+            }
+        }
+    }
+    return true;
+}
+
 /* Prints an <address> for each address of the NLB cluster, the clients' address first. */
 static void print_nlb_addresses(const struct wizard *wizard, FILE *out)
 {
@@ -70,10 +90,11 @@ void new_print_nlb(const struct wizard *wizard, FILE *out)
 
 bool new_is_smartermail(const struct wizard *wizard)
 {
-    return new_has_property(wizard->server, "smartermail", wizard->unit);
+    return new_rate_fact(wizard, NULL, "smartermail", wizard->unit) == NEW_AGREED;
 }
 
-const char *new_smartermail_setting(const struct wizard *wizard, const char *kind)
+/* Returns a SmarterMail setting of the active server (else of the first server), or NULL. */
+static const char *get_setting(const struct wizard *wizard, const char *kind)
 {
     return new_get_property(wizard->owner != NULL ? wizard->owner : wizard->server, kind, 0);
 }
@@ -111,8 +132,8 @@ static void print_disabled_probes(const struct wizard *wizard, FILE *out)
 
 void new_print_smartermail(const struct wizard *wizard, FILE *out)
 {
-    const char *pool = new_smartermail_setting(wizard, "pool");
-    const char *web_port = new_smartermail_setting(wizard, "web_port");
+    const char *pool = new_get_fact(wizard, "pool", NEW_AGREED);
+    const char *web_port = get_setting(wizard, "web_port");
 
     fprintf(out, "    <policy file=\"%s\">\n", strrchr(wizard->policy, '/') + 1);
     if (wizard->has_nlb) {
@@ -123,32 +144,55 @@ void new_print_smartermail(const struct wizard *wizard, FILE *out)
     print_setting(out, "service", wizard->unit, "MailService");
     print_setting(out, "pool", pool != NULL ? pool : "", "SmarterMail");
     print_setting(out, "web_port", web_port != NULL ? web_port : "0", "80");
-    print_setting(out, "web_host", new_smartermail_setting(wizard, "web_host"), "");
+    print_setting(out, "web_host", get_setting(wizard, "web_host"), "");
     print_setting(
-        out, "service_folder", new_smartermail_setting(wizard, "service_folder"),
+        out, "service_folder", new_get_fact(wizard, "service_folder", NEW_AGREED),
         "C:\\Program Files (x86)\\SmarterTools\\SmarterMail\\Service");
-    print_setting(
-        out, "mail_folder", new_smartermail_setting(wizard, "mail_folder"), "C:\\SmarterMail");
+    print_setting(out, "mail_folder", get_setting(wizard, "mail_folder"), "C:\\SmarterMail");
     print_disabled_probes(wizard, out);
     fprintf(out, "    </policy>\n");
 }
 
-void new_report_smartermail(const struct wizard *wizard)
+/* A standby has no mail yet, and perhaps other bindings. Neither makes Baton change a standby. */
+static void warn_of_differences(struct wizard *wizard)
 {
-    const char *site = new_smartermail_setting(wizard, "site");
+    static const char *const kinds[] = {"mail_folder", "web_port", "web_host", NULL};
 
+    for (const char *const *kind = kinds; *kind != NULL; kind++) {
+        if (!new_check_fact(wizard, *kind, NEW_UNOPPOSED, *kind, "The active server's is used")) {
+            fprintf(wizard->out, "warning: %s.\n", wizard->error.text);
+        }
+    }
+}
+
+bool new_review_smartermail(struct wizard *wizard)
+{
+    static const char advice[] = "Install SmarterMail in the same way on all servers";
+    const char *site = get_setting(wizard, "site"), *pool;
+
+    if (new_rate_fact(wizard, NULL, "smartermail", wizard->unit) == NEW_UNREPORTED) {
+        return true;
+    }
+    if (!new_is_smartermail(wizard)) {
+        return new_fail_dispute(wizard, NULL, "smartermail", "SmarterMail's service", advice);
+    }
+    if (!new_check_fact(wizard, "service_folder", NEW_AGREED, "SmarterMail's folder", advice) ||
+        !new_check_fact(wizard, "pool", NEW_AGREED, "SmarterMail's application pool", advice)) {
+        return false;
+    }
+    pool = new_get_fact(wizard, "pool", NEW_AGREED);
     fprintf(wizard->out, "%s is SmarterMail", wizard->unit);
-    if (site != NULL) {
-        fprintf(
-            wizard->out, ", with the IIS site %s in the application pool %s", site,
-            new_smartermail_setting(wizard, "pool"));
+    if (site != NULL && pool != NULL) {
+        fprintf(wizard->out, ", with the IIS site %s in the application pool %s", site, pool);
     }
     fprintf(wizard->out, ".\n");
+    warn_of_differences(wizard);
+    return true;
 }
 
 const char *new_choose_setup(const struct wizard *wizard)
 {
-    return new_smartermail_setting(wizard, "mail_folder") != NULL ? "migrate" : "init";
+    return get_setting(wizard, "mail_folder") != NULL ? "migrate" : "init";
 }
 
 bool new_is_due_later(const struct wizard *wizard, const char *check, const char *node)
@@ -172,7 +216,7 @@ bool new_restore_autostart(struct wizard *wizard)
 
 void new_suggest_setup(const struct wizard *wizard)
 {
-    const char *mail = new_smartermail_setting(wizard, "mail_folder");
+    const char *mail = get_setting(wizard, "mail_folder");
     const char *command = new_choose_setup(wizard);
     char *config =
         wizard->args->config != NULL ? text_format_alloc(" --config %s", wizard->file) : NULL;

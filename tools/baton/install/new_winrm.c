@@ -78,6 +78,7 @@ static void on_result(void *arg, uint64_t request, const struct world_result *re
         result->outcome == WORLD_UNKNOWN && result->code == WORLD_ACCOUNT_REFUSED;
     answer->is_ok = result->outcome == WORLD_OK;
     text_copy(answer->output->last_error, sizeof answer->output->last_error, result->detail);
+    text_replace_controls(answer->output->last_error, "");
     for (size_t i = 0; i < result->out_len; i++) {
         if (result->out[i] != '\r') {
             *to++ = result->out[i];

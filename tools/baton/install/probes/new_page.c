@@ -39,7 +39,7 @@ static bool find_root(const char *url, char root[NEW_WORD_SIZE])
 {
     struct url_origin origin;
 
-    if (!curl_parse_origin(url, CURLU_DISALLOW_USER, &origin)) {
+    if (!curl_parse_origin(url, CURLU_DISALLOW_USER, &origin) || !text_is_plain(origin.host)) {
         return false;
     }
     format_root(root, strcmp(origin.scheme, "https") == 0, origin.host, origin.port);
@@ -86,7 +86,10 @@ static bool request_here(
     visit->redirects = ok && target != NULL;
     if (visit->redirects) {
         text_copy(visit->url, sizeof visit->url, target);
+        text_replace_controls(visit->url, "");
     }
+    text_repair_utf8(why);
+    text_replace_controls(why, "");
     curl_easy_cleanup(easy);
     curl_slist_free_all(routes);
     free(route);
@@ -100,14 +103,13 @@ static bool request_there(
     struct new_server *server = unit->page_tester;
     const char *target;
 
-    json_object_del(server->facts, "redirect");
     if (!new_inspect_server(
             wizard, server, "request it", "print_redirect", unit->address, visit->url)) {
         text_copy(why, CURL_ERROR_SIZE, wizard->error.text);
         return false;
     }
     target = new_get_property(server, "redirect", 0);
-    visit->redirects = target != NULL && target[0] != '\0';
+    visit->redirects = target != NULL;
     if (visit->redirects) {
         text_copy(visit->url, sizeof visit->url, target);
     }
@@ -166,7 +168,7 @@ static bool adopt_root(
  * probed port, then those with HTTPS. */
 static json_t *list_sites(const struct wizard *wizard, const struct new_unit *unit)
 {
-    json_t *facts = new_list_unit_facts(wizard, unit->name, "site"), *unused;
+    json_t *facts = new_list_facts(wizard, unit->name, "site", NEW_UNOPPOSED), *unused;
     json_t *sites = json_array(), *secure = json_array();
     char url[NEW_WORD_SIZE], *name;
     const char *fact;

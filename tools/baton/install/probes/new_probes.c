@@ -97,10 +97,10 @@ static bool is_port_usable(const struct wizard *wizard, const struct new_unit *u
 }
 
 /* Returns the best port that Baton can reach, else the best of the others, else 0. */
-static int propose_port(const struct wizard *wizard, const struct new_unit *unit)
+static int propose_port(const struct wizard *wizard, const struct new_unit *unit, const char *kind)
 {
     bool runs = new_find_instance(wizard, unit) != NULL;
-    json_t *ports = new_list_unit_facts(wizard, unit->name, runs ? "listens" : "configured");
+    json_t *ports = new_list_facts(wizard, unit->name, kind, NEW_REPORTED);
     const char *text;
     int best = 0, best_rank = 0;
     json_t *value;
@@ -140,8 +140,8 @@ static bool assign_port(struct wizard *wizard, const char *port)
 {
     wizard->asked = NULL;
     for (struct new_unit *unit = wizard->units; unit < wizard->units + wizard->n_units; unit++) {
-        bool is_better =
-            wizard->asked == NULL || new_has_unit_fact(wizard, unit->name, "listens", port);
+        bool is_better = wizard->asked == NULL ||
+                         new_rate_fact(wizard, unit->name, "listens", port) != NEW_UNREPORTED;
 
         if (is_better && !unit->is_port_chosen) {
             wizard->asked = unit;
@@ -158,6 +158,7 @@ static bool prompt_port(struct wizard *wizard, struct new_unit *unit)
 {
     char text[2 * NEW_WORD_SIZE] = "Which TCP port shall Baton probe?", proposal[16] = NEW_NONE;
     struct question question = {text, "--port", NULL, proposal, proposal, set_port};
+    const char *kind = new_find_instance(wizard, unit) != NULL ? "listens" : "configured";
     int port;
 
     if (new_is_in_mail_policy(wizard, unit) && unit->port == 0) {
@@ -167,7 +168,7 @@ static bool prompt_port(struct wizard *wizard, struct new_unit *unit)
     if (unit->is_port_chosen || strcmp(wizard->args->ports, NEW_NONE) == 0) {
         return true;
     }
-    port = propose_port(wizard, unit);
+    port = propose_port(wizard, unit, kind);
     if (port != 0 && !new_is_sshd(unit->name)) { /* Baton's own login probes sshd. */
         snprintf(proposal, sizeof proposal, "%d", port);
     }
@@ -178,6 +179,9 @@ static bool prompt_port(struct wizard *wizard, struct new_unit *unit)
         snprintf(text, sizeof text, "Which TCP port shall Baton probe for %s?", unit->name);
     }
     wizard->asked = unit;
+    if (new_rate_fact(wizard, unit->name, kind, proposal) == NEW_REPORTED) {
+        return new_settle_dispute(wizard, &question, unit->name, kind, "the port");
+    }
     return new_get_answer(wizard, &question);
 }
 
@@ -280,7 +284,7 @@ static void print_unprobed(
     const struct wizard *wizard, const struct new_unit *unit, const char *kind, int probed,
     const char *protocol, const char *remark)
 {
-    json_t *ports = new_list_unit_facts(wizard, unit->name, kind), *value;
+    json_t *ports = new_list_facts(wizard, unit->name, kind, NEW_REPORTED), *value;
     char list[NEW_WORD_SIZE] = "";
     struct url_origin page;
     int page_port = probed != 0 && curl_parse_origin(unit->page, 0, &page) ? page.port : probed;
@@ -356,7 +360,7 @@ void new_print_unnoticed(const struct wizard *wizard)
 /* A UDP service may also reply from the server's own address, which its clients ignore. */
 static void print_udp_test(const struct wizard *wizard, const struct new_unit *unit)
 {
-    json_t *ports = new_list_unit_facts(wizard, unit->name, "udp"), *value;
+    json_t *ports = new_list_facts(wizard, unit->name, "udp", NEW_REPORTED), *value;
     char list[NEW_WORD_SIZE] = "";
     const char *port;
 

@@ -1,6 +1,6 @@
 # The functions that `baton new` runs on a Windows server. $env:BATON_FUNCTION names a function of new_server.sh, and
 # $env:BATON_FIRST and $env:BATON_SECOND are its arguments. A report consists of lines of "KIND TEXT".
-# Follows lua/scripts/nlb/clusters.ps1.
+# Each kind needs a row in new_facts.c. Follows lua/scripts/nlb/clusters.ps1.
 
 function Import-OptionalModule($name) {
     try {

@@ -2,7 +2,7 @@
 # shellcheck disable=SC2086  # members.sh sets lists of units
 # The functions that `baton new` runs on a server as root. This file is sent after the functions of node.sh and of
 # lua/scripts/systemd, and is followed by the call of one function.
-# A report consists of lines of "KIND TEXT".
+# A report consists of lines of "KIND TEXT". Each kind needs a row in new_facts.c.
 export LC_ALL=C
 set +f
 
@@ -308,9 +308,11 @@ list_generated_secrets() {
         done
 }
 
-# print_configuration SERVICE UNIT: reports where the unit's configuration is. A link may lead to the service's storage.
+# print_configuration SERVICE UNIT: reports where the unit's configuration may be, and where it is.
+# A link may lead to the service's storage.
 print_configuration() {
     for path in $({ list_named_paths "$2" && list_argument_paths "$2"; } | grep -Ex '[[:alnum:]/._@+-]+' | sort -u); do
+        printf '%s\n' "named-path ${path%/}"
         if [ -e "$path" ] && [ ! -L "$path" ]; then
             printf '%s\n' "configuration $1 ${path%/}"
             for secret in $(list_generated_secrets "$path" "$2"); do
@@ -325,6 +327,7 @@ print_configuration() {
 print_companions() {
     endpoints=$(list_used_endpoints "$1" | tr '\n' ' ')
     siblings=$(list_package_units "$1" | tr '\n' ' ')
+    printf 'sibling %s\n' $siblings
     printf '%s\n' "$listeners" | while read -r kind unit port _; do
         relation=companion
         if [ -z "$unit" ] || is_in "$unit" "$seen" || is_infrastructure "$unit"; then
@@ -443,7 +446,8 @@ print_unit_state() {
     systemctl show -p Id,LoadState,UnitFileState -- "$1" | sed 's/=/ /'
     read_service "$1"
     if is_job "$1"; then
-        printf '%s\n' "job $(list_timers "$main_unit" | paste -sd ,)"
+        echo 'job yes'
+        list_timers "$main_unit" | sed 's/^/timer /'
     fi
     parents=$(systemctl show --value -p PartOf -- "$1")
     printf 'relative %s\n' $seen $parents
