@@ -16,7 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define HOSTS_MAX 4
+#define HOSTS_MAX 5
 #define TICK_US   50000
 
 static struct lab lab;

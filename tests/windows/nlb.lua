@@ -247,8 +247,16 @@ cmdlets["new-nlbcluster"] = function(host, args)
         mode = (args.operationmode or "Unicast"):upper() })
 end
 
+local function find_host(lab, name_or_address)
+    for _, host in ipairs(lab.list) do
+        if host.name == name_or_address or host.address == name_or_address then
+            return host
+        end
+    end
+end
+
 cmdlets["add-nlbclusternode"] = function(host, args)
-    local first, new = host.lab.hosts[args.hostname or host.name], host.lab.hosts[args.newnodename]
+    local first, new = find_host(host.lab, args.hostname or host.name), find_host(host.lab, args.newnodename)
     contact(host, first == host and new or first)
     check_unbound(new, args.newnodeinterface)
     if first.nlb.state ~= "Started" or args.interfacename ~= first.nlb.interface then

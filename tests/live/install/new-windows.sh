@@ -143,8 +143,11 @@ any_service() {
 
 # Runs the commands that baton new has printed last, as an administrator at the server's console.
 paste_on() { # SERVER
-    local commands
-    commands=$(sed -n '/paste this/,$ s/^      //p' "$work/last" | sed 's/^Start-Sleep.*/Start-Sleep 1/' | paste -sd ';')
+    local commands own other
+    own=$(sed -n 's/.*# OWN_INTERFACE stands for //p' "$work/last" | tail -n 1)
+    other=$(sed -n 's/.*# OTHER_INTERFACE stands for //p' "$work/last" | tail -n 1)
+    commands=$(sed -n '/paste this/,$ s/^      //p' "$work/last" |
+        sed "/^#/d; s/OWN_INTERFACE/$own/; s/OTHER_INTERFACE/$other/; s/^Start-Sleep.*/Start-Sleep 1/" | paste -sd ';')
     change "lab.$1.at_console = true"
     run_on "$1" "powershell -Command \"\$ErrorActionPreference = 'Stop'; $commands\"" && change "lab.$1.at_console = nil"
 }
@@ -153,6 +156,7 @@ nlb_is() { is "local n = lab.$1.nlb return table.concat({ n.address, n.mode, n.r
 new_cluster() {
     local options=(--address 127.0.0.100 --take-over "${share_login[@]}")
     change 'for _, host in ipairs(lab.list) do host.nlb.address, host.nlb.state, host.nlb.feature = nil, "Stopped", "Available" end
+        lab.server01.nlb.interface = "vEthernet (WAN)"
         lab.server02.nlb.interface, lab.server02.nlb.needs_reboot = "LAN 2", true
         lab.server01.delays.nlb_binding, lab.server01.delays.convergence, lab.server02.dhcp = 6, 2, true'
     ok "the cluster is offered, and --yes is not enough" refuses "Answer with --nlb yes or --nlb no" "${options[@]}"
@@ -160,7 +164,7 @@ new_cluster() {
     ok "DHCP is not turned off" refuses "on server02: LAN 2 uses DHCP" "${options[@]}"
     change 'lab.server02.dhcp = nil'
     ok "a dry run" new "${options[@]}" --dry-run
-    ok "the plan has the commands" printed "New-NlbCluster -InterfaceName 'WAN' -ClusterPrimaryIP 127.0.0.100 -SubnetMask 255.0.0.0"
+    ok "the plan has the commands" printed "New-NlbCluster -InterfaceName OWN_INTERFACE -ClusterPrimaryIP 127.0.0.100 -SubnetMask 255.0.0.0"
     ok "and the warning" printed "NETWORK IS INTERRUPTED"
     ok "nothing was touched" changes_are ""
 
@@ -169,11 +173,11 @@ new_cluster() {
     ok "a command fails" refuses "can't create the cluster on server01: Access is denied" "${options[@]}"
     ok "no half-made cluster is left" is 'return lab.server01.nlb.address' nil
     change 'lab.server01.faults = {}'
-    ok "the second hop is left to the administrator" refuses "-NewNodeName server02 -NewNodeInterface 'LAN 2'" "${options[@]}"
+    ok "the second hop is left to the administrator" refuses "-NewNodeName 127.0.0.3 -NewNodeInterface OWN_INTERFACE" "${options[@]}"
     ok "the cluster is as in the document" nlb_is server01 "127.0.0.100 MULTICAST Single Stopped 1 Started"
     ok "no task is left" is 'return next(lab.server01.tasks) or next(lab.server02.tasks)' nil
     change 'lab.log = {}'
-    ok "a repetition asks again" refuses "Add-NlbClusterNode -HostName server01 -InterfaceName 'WAN'" "${options[@]}"
+    ok "a repetition asks again" refuses "Add-NlbClusterNode -HostName 127.0.0.2 -InterfaceName OTHER_INTERFACE" "${options[@]}"
     ok "and leaves the cluster alone" changes_are ""
     require "the printed commands work" paste_on server02
     ok "server02 has joined" nlb_is server02 "127.0.0.100 MULTICAST Single Stopped 2 Stopped"

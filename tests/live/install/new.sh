@@ -137,7 +137,7 @@ check "... server01 serves alone" serves server01 server02
 start_afresh
 on_both allow_root_login prohibit-password && lab_serve_on server02
 as_alice=("Which servers" "$one,$two" "[root]" alice "$key2" y "Password of alice" wrong "Password of alice" "$password"
-    "[share]" "" "[redis-server.service]" "" "[6379]" "" "[$LAB_FLOATING/24]" "" "[none]" ""
+    "[share]" "" "[redis-server.service]" "" "[6379]" "" "[$LAB_FLOATING]" "" "[none]" ""
     "[redis-server]" "" "Send messages" "" "take over redis-server.service on server02? [")
 state >"$LAB_DIR/before"
 check "declining the takeover aborts" talk 1 "${as_alice[@]}" n

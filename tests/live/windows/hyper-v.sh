@@ -52,7 +52,7 @@ is_refused() { # FENCE TEXT
         grep -F -- "$2" "$work/error"
 }
 
-hosts_start hv01=127.0.0.4 hv02=127.0.0.5 || { echo "the lab does not start"; exit 1; }
+hosts_start hv01=127.0.0.4 hv02=127.0.0.5 server03=127.0.0.6 || { echo "the lab does not start"; exit 1; }
 mkdir "$work/hooks" "$work/state" && cp -R "$top/lua" "$top/policies" "$work/" && chmod -R go-w "$work/lua" "$work/policies" || exit 1
 hosts_as_documented
 change 'lab.hurry() lab.open_ports()
@@ -109,6 +109,11 @@ lua 'lab.log, lab.server02.faults.down = {}, true' >/dev/null
 require "server01 takes over, and server02 returns" wait_for 60 is_ready server01
 require "... after the fence" has_fenced_first "hv02: vm Bob's [2]*" server01
 require "preflight with batond" preflight_reports ok "the power is on"
+
+plan_replacement() { run_baton replace server01 127.0.0.6 --config "$work/baton.xml" --dry-run --set host=hv01 "$@" 2>&1; }
+needs_vm() { grep -F -- '--set vm=VALUE' <<<"$(plan_replacement)"; }
+require "a new server's own name is not taken for its virtual machine" needs_vm
+require "... which the administrator names" plan_replacement --set vm=third
 
 stop_batond
 require "no shell is left on a host" test "$(lua 'return lab.counts "hv01" .. "; " .. lab.counts "hv02"')" = \

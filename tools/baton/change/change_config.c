@@ -52,11 +52,37 @@ static bool edit_setting(struct change *change, char **text, struct xml_span set
     return value != NULL;
 }
 
+/* By default a Hyper-V fence turns off the virtual machine with the node's name, which a new server
+ * can choose. Writes that default out for `node`, so that the new server needs --set vm= too. */
+static void add_vm_settings(char **text, const struct config_group *group, const char *node)
+{
+    char *key = text_format_alloc("%s/vm", node);
+    char *xml = text_format_alloc("<set node=\"%s\" name=\"vm\" value=\"%s\"/>", node, node);
+    struct xml_span rest = find_group(*text, group);
+
+    for (int i = 0; i < group->n_fences; i++) {
+        const struct site_element *fence = &group->fence[i];
+        struct xml_span element = xml_edit_find(*text, rest, "fence", NULL, NULL);
+        bool has_vm = names_find(NAMES_OF(fence->setting, fence->n_settings), key) >= 0;
+
+        if (strcmp(site_element_attribute(fence, "kind"), "hyper-v") == 0 && !has_vm) {
+            xml_edit_append(text, xml_edit_find(*text, element, "host", NULL, NULL), xml);
+        }
+        rest = (struct xml_span){element.begin + 1, find_group(*text, group).end};
+    }
+    free(xml);
+    free(key);
+}
+
 static bool edit_settings(struct change *change, char **text, const struct config_group *group)
 {
     const char *node = change_find_model(change, group)->name;
-    struct xml_span rest = find_group(*text, group), set;
+    struct xml_span rest, set;
 
+    if (change->wizard.n_servers > 0) {
+        add_vm_settings(text, group, node);
+    }
+    rest = find_group(*text, group);
     while ((set = xml_edit_find(*text, rest, "set", "node", node)).end != 0) {
         if (change->wizard.n_servers == 0) {
             xml_edit_remove(text, set);

@@ -47,7 +47,7 @@ static bool check_is_new(struct change *change, const struct config_group *group
         if (!is_old && strcmp(node->name, server->name) == 0) {
             return new_fail(
                 &change->wizard, BATON_REFUSED,
-                "%s calls itself %s, like another server of %s. Change its host name", server->host,
+                "%s has the name %s, like another server of %s. Change its host name", server->host,
                 server->name, group->name);
         }
     }

@@ -369,17 +369,16 @@ bool new_control_service(struct wizard *wizard, struct new_server *server, const
 /* A fact is a line "NAME FIELD…" in the report of an inspection function. */
 struct new_fact_kind {
     const char *function, *name;
-    bool (*field[4])(
-        const char *text); /* Ends with NULL. The last field is the rest of the line. */
+    bool (*field[4])(const char *text); /* Ends with NULL. The last gets the rest of the line. */
 };
 
 /* These end with a row of zeros. */
 extern const struct new_fact_kind new_linux_facts[], new_windows_facts[];
 
-/* Replaces the server's facts of this function by the valid ones in `report`. */
-void new_store_facts(
-    const struct wizard *wizard, struct new_server *server, const char *function,
-    const char *report);
+/* Replaces the server's facts of this function by the valid ones in `report`. Fails for an invalid
+ * folder of SmarterMail, because a missing folder would mean that there is no mail. */
+bool new_store_facts(
+    struct wizard *wizard, struct new_server *server, const char *function, const char *report);
 
 /* ---- facts/new_agreement.c ---- */
 
@@ -397,7 +396,6 @@ enum new_support {
  * whose keys are the values. */
 enum new_support new_rate_fact(
     const struct wizard *wizard, const char *unit, const char *kind, const char *value);
-json_t *new_list_server_facts(const struct new_server *server, const char *unit, const char *kind);
 json_t *new_list_facts(
     const struct wizard *wizard, const char *unit, const char *kind, enum new_support least);
 /* Joins the values with commas, frees them, and returns their number. */
@@ -407,6 +405,9 @@ bool new_fail_dispute(
     struct wizard *wizard, const char *unit, const char *kind, const char *subject,
     const char *advice);
 
+/* Returns true if new_find_property succeeds for each server. */
+bool new_is_on_all(
+    const struct wizard *wizard, const char *kind, const char *prefix, char separator);
 /* Returns the value of a kind that has only one, or NULL if no value has that support. */
 const char *new_get_fact(const struct wizard *wizard, const char *kind, enum new_support least);
 /* Fails like new_fail_dispute if a server reports that kind, but no value has that support. */
@@ -505,10 +506,9 @@ void new_find_host_keys(
 
 /* ---- new_winrm.c ---- */
 
-/* Returns whether the servers run Windows, judged by whether the first one listens for WinRM. */
-bool new_detect_winrm(const struct wizard *wizard);
-/* Like new_ssh_run, but runs a function of new_server.ps1 on a Windows server.
- */
+/* Sets `on_windows` if the first server listens for WinRM. Fails if it listens for ssh too. */
+bool new_detect_winrm(struct wizard *wizard);
+/* Like new_ssh_run, but runs a function of new_server.ps1 on a Windows server. */
 bool new_run_powershell(
     struct wizard *wizard, const struct new_server *server, const char *what, const char *function,
     const char *first, const char *second, struct new_output *output);

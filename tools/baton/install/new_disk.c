@@ -36,18 +36,10 @@ static bool check_same_disk(struct wizard *wizard, const struct new_server *serv
                wizard->device);
 }
 
-/* A server that has not activated the volume can't read the type of its file system. */
-static bool check_same_layers(struct wizard *wizard)
+bool new_set_disk(struct wizard *wizard, const char *answer)
 {
     static const char advice[] = "Give --device a name that means the same disk on all servers";
 
-    return new_check_fact(wizard, "drbd", NEW_AGREED, "the DRBD resource", advice) &&
-           new_check_fact(wizard, "volume-group", NEW_AGREED, "the volume group", advice) &&
-           new_check_fact(wizard, "fstype", NEW_UNOPPOSED, "the type of file system", advice);
-}
-
-bool new_set_disk(struct wizard *wizard, const char *answer)
-{
     if (!parse_path(wizard, answer, wizard->device, "/dev/sdb")) {
         return false;
     }
@@ -61,7 +53,10 @@ bool new_set_disk(struct wizard *wizard, const char *answer)
         }
         server->has_disk = new_has_property(server, "in-use", "yes");
     }
-    if (!check_same_layers(wizard)) {
+    /* A server that has not activated the volume can't read the type of its file system. */
+    if (!new_check_fact(wizard, "drbd", NEW_AGREED, "the DRBD resource", advice) ||
+        !new_check_fact(wizard, "volume-group", NEW_AGREED, "the volume group", advice) ||
+        !new_check_fact(wizard, "fstype", NEW_UNOPPOSED, "the type of file system", advice)) {
         return false;
     }
     if (new_get_fact(wizard, "drbd", NEW_AGREED) == NULL &&

@@ -24,23 +24,6 @@ static bool is_covered(json_t *paths, const char *path)
     return false;
 }
 
-/* A path that is missing on a server must be compared too, so it is enough that all servers would
- * look there. */
-static bool is_confirmed(const struct wizard *wizard, const char *path)
-{
-    for (int i = 0; i < wizard->n_servers; i++) {
-        if (!new_has_property(&wizard->server[i], "named-path", path)) {
-            fprintf(
-                wizard->out,
-                "warning: %s is not compared, because the service on %s does not name it. To "
-                "compare it, use --same-files.\n",
-                path, wizard->server[i].name);
-            return false;
-        }
-    }
-    return true;
-}
-
 /* Joins the paths that the servers have reported as `kind`, as far as they fit. The mail policy
  * compares the configuration of its units itself. */
 static void join_paths(
@@ -58,9 +41,17 @@ static void join_paths(
                 paths, new_list_facts(wizard, wizard->units[i].name, kind, least));
         }
     }
+    /* A path that is missing on a server must be compared too, so it is enough that all servers
+     * would look there. */
     json_object_foreach_safe(paths, next, path, value)
     {
-        if (least != NEW_AGREED && !is_confirmed(wizard, path)) {
+        if (least != NEW_AGREED && !new_is_on_all(wizard, "named-path", path, '\0')) {
+            fprintf(
+                wizard->out,
+                "warning: %s is not compared, because the service does not name it on all servers. "
+                "To "
+                "compare it, use --same-files.\n",
+                path);
             json_object_del(paths, path);
         }
     }

@@ -185,12 +185,15 @@ static bool log_in(
             (prompt_login(wizard) && new_ssh_log_in(wizard, server)));
 }
 
-/* Logs in to a server, inspects it, and names the node after its host name. Cloned servers often
- * share a host name, so a duplicate gets a number. */
+/* Logs in to a server, inspects it, and names the node after its host name. Hooks and fences act on
+ * that name, so a typed one overrides the server's own. Cloned servers often share a host name, so
+ * a duplicate gets a number. */
 bool new_connect_server(struct wizard *wizard, struct new_server *server)
 {
     const struct new_server *other;
     const struct config_node *known = find_known_node(wizard, server->address);
+    bool is_address = strcmp(server->host, server->address) == 0 || strchr(server->host, ':');
+    char typed[NEW_WORD_SIZE];
     const char *name;
 
     server->facts = json_object();
@@ -198,7 +201,8 @@ bool new_connect_server(struct wizard *wizard, struct new_server *server)
         !new_inspect_server(wizard, server, "list the services", "print_server_facts", "", "")) {
         return false;
     }
-    name = new_get_property(server, "name", 0);
+    snprintf(typed, sizeof typed, "%.*s", (int)strcspn(server->host, "."), server->host);
+    name = is_address ? new_get_property(server, "name", 0) : typed;
     name = name != NULL && new_is_valid_name(name, NEW_ALNUM "-_", sizeof server->name - 4)
                ? name
                : "server";
@@ -253,8 +257,8 @@ bool new_prompt_servers(struct wizard *wizard)
     }
     ok = new_get_answer(wizard, &servers);
     known = find_known_node(wizard, wizard->server->address);
-    wizard->on_windows =
-        ok && (known != NULL ? known->transport == CONFIG_WINRM : new_detect_winrm(wizard));
+    wizard->on_windows = known != NULL && known->transport == CONFIG_WINRM;
+    ok = ok && (known != NULL || new_detect_winrm(wizard));
     wizard->model = wizard->on_windows ? known : NULL;
     for (int i = 0; ok && i < wizard->n_servers; i++) {
         ok = new_connect_server(wizard, &wizard->server[i]);

@@ -12,11 +12,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#define TASK_MS 900000 /* an installation can take minutes */
-#define RETRY_S 2
+#define TASK_MS     900000 /* an installation can take minutes */
+#define RETRY_S     2
+#define QUOTED_SIZE (2 * NEW_WORD_SIZE + 2)
 
-#define INSTALL "Install-WindowsFeature NLB, RSAT-NLB"
-#define REBOOT  "Restart-Computer"
+#define INSTALL     "Install-WindowsFeature NLB, RSAT-NLB"
+#define REBOOT      "Restart-Computer"
 
 static bool is_member(const struct wizard *wizard, const struct new_server *server)
 {
@@ -42,13 +43,37 @@ static const struct new_server *find_founder(const struct wizard *wizard)
 
 /* ---- The commands ---- */
 
-static void append_creation(const struct wizard *wizard, struct text_buffer *out)
+/* Quotes the server's interface for PowerShell, which also takes U+2018 to U+201B for quotes. */
+static void quote_interface(const struct new_server *server, char quoted[QUOTED_SIZE])
 {
-    const char *interface = wizard->server->interface;
+    *quoted++ = '\'';
+    for (const char *c = server->interface; *c != '\0'; c++) {
+        bool is_curly = strncmp(c, "\xE2\x80", 2) == 0 && strspn(c + 2, "\x98\x99\x9A\x9B") > 0;
 
+        if (*c == '\'' || is_curly) {
+            *quoted++ = '\'';
+        }
+        *quoted++ = *c;
+    }
+    strcpy(quoted, "'");
+}
+
+/* Replaces a quoted interface that is not plain by the placeholder, and explains that in `out`. */
+static void hide_interface(
+    const struct new_server *server, char quoted[QUOTED_SIZE], const char *placeholder,
+    struct text_buffer *out)
+{
+    if (!text_is_plain(server->interface)) {
+        text_append(out, "# %s stands for %s\n", placeholder, quoted);
+        text_copy(quoted, QUOTED_SIZE, placeholder);
+    }
+}
+
+static void append_creation(
+    const struct wizard *wizard, const char *interface, struct text_buffer *out)
+{
     text_append(
-        out, "New-NlbCluster -InterfaceName '%s' -ClusterPrimaryIP %s", interface,
-        wizard->floating);
+        out, "New-NlbCluster -InterfaceName %s -ClusterPrimaryIP %s", interface, wizard->floating);
     if (strchr(wizard->floating, ':') == NULL) {
         uint32_t mask = UINT32_MAX << (32 - wizard->prefix);
 
@@ -59,31 +84,39 @@ static void append_creation(const struct wizard *wizard, struct text_buffer *out
     text_append(
         out,
         " -OperationMode Multicast\n"
-        "Set-NlbClusterPortRule -InterfaceName '%s' -Port 25 -NewMode Single\n",
+        "Set-NlbClusterPortRule -InterfaceName %s -Port 25 -NewMode Single\n",
         interface);
 }
 
 /* Returns the malloc'd commands, one on each line, that put the server into the cluster. */
-static char *format_commands(const struct wizard *wizard, const struct new_server *server)
+static char *format_commands(
+    const struct wizard *wizard, const struct new_server *server, bool is_printed)
 {
     const struct new_server *founder = find_founder(wizard);
     struct text_buffer out = {malloc(NEW_OUTPUT_SIZE), NEW_OUTPUT_SIZE, 0};
+    char own[QUOTED_SIZE], other[QUOTED_SIZE];
 
+    quote_interface(server, own);
+    if (is_printed) {
+        hide_interface(server, own, "OWN_INTERFACE", &out);
+    }
     if (server == founder) {
-        append_creation(wizard, &out);
+        append_creation(wizard, own, &out);
     } else {
+        quote_interface(founder, other);
+        hide_interface(founder, other, "OTHER_INTERFACE", &out);
         text_append(
             &out,
-            "Add-NlbClusterNode -HostName %s -InterfaceName '%s' -NewNodeName %s "
-            "-NewNodeInterface '%s'\nStart-Sleep 15\n",
-            founder->name, founder->interface, server->name, server->interface);
+            "Add-NlbClusterNode -HostName %s -InterfaceName %s -NewNodeName %s "
+            "-NewNodeInterface %s\nStart-Sleep 15\n",
+            founder->host, other, server->host, own);
     }
     text_append(
         &out,
-        "Set-NlbClusterNode -InterfaceName '%s' -HostPriority %d -InitialHostState Stopped -Force",
-        server->interface, (int)(server - wizard->server) + 1);
+        "Set-NlbClusterNode -InterfaceName %s -HostPriority %d -InitialHostState Stopped -Force",
+        own, (int)(server - wizard->server) + 1);
     if (server != founder) {
-        text_append(&out, "\nStop-NlbClusterNode -InterfaceName '%s'", server->interface);
+        text_append(&out, "\nStop-NlbClusterNode -InterfaceName %s", own);
     }
     return out.text;
 }
@@ -100,65 +133,42 @@ static void print_commands(FILE *out, const char *commands)
 
 /* ---- The question and the plan ---- */
 
-/* The commands have the name in single quotes, so it may be several words, as in Ethernet 2. */
-static bool check_interface(struct wizard *wizard, const struct new_server *server)
+static bool check_can_join(struct wizard *wizard, struct new_server *server)
 {
-    char name[NEW_WORD_SIZE], *rest = name;
+    const char *obstacle;
 
-    text_copy(name, sizeof name, server->interface);
-    while (rest != NULL) {
-        if (!text_is_plain(strsep(&rest, " "))) {
-            return new_fail(
-                wizard, BATON_REFUSED,
-                "the interface %s of %s can't be named in a command. Rename it, with only ASCII "
-                "letters, digits and spaces",
-                server->interface, server->name);
-        }
-    }
-    return true;
-}
-
-static bool plan_server(struct wizard *wizard, struct new_server *server)
-{
-    char *planned;
-
-    if (!server->joins_nlb) {
-        return true;
-    }
-    if (!check_interface(wizard, server) || !check_interface(wizard, find_founder(wizard))) {
-        return false;
+    if (!wizard->has_nlb && server->runs && !wizard->server->runs) {
+        return new_fail(
+            wizard, BATON_REFUSED,
+            "%s runs on %s, but the new cluster would send clients to %s. Name %s first",
+            wizard->unit, server->name, wizard->server->name, server->name);
     }
     if (!inspect_nlb(wizard, server)) {
         return false;
     }
-    if (new_get_property(server, "obstacle", 0) != NULL) {
-        return new_fail(
-            wizard, BATON_REFUSED, "Baton can't set up NLB on %s: %s", server->name,
-            new_get_property(server, "obstacle", 0));
-    }
-    planned = text_format_alloc("%s/%d %s", wizard->floating, wizard->prefix, server->interface);
-    json_object_set_new(server->facts, "cluster", json_pack("[o]", text_to_json(planned)));
-    free(planned);
-    return true;
+    obstacle = new_get_property(server, "obstacle", 0);
+    return obstacle == NULL ||
+           new_fail(
+               wizard, BATON_REFUSED, "Baton can't set up NLB on %s: %s", server->name, obstacle);
 }
 
-/* From here on the wizard sees the cluster as it will be. */
+/* After a success the wizard sees the cluster as it will be. A failure plans nothing. */
 static bool plan_cluster(struct wizard *wizard)
 {
-    for (int i = 0; i < wizard->n_servers; i++) {
-        wizard->server[i].joins_nlb = !is_member(wizard, &wizard->server[i]);
-    }
-    for (int i = 0; i < wizard->n_servers; i++) {
-        struct new_server *server = &wizard->server[i];
+    struct new_server *server, *end = wizard->server + wizard->n_servers;
 
-        if (!wizard->has_nlb && server->runs && !wizard->server->runs) {
-            return new_fail(
-                wizard, BATON_REFUSED,
-                "%s runs on %s, but the new cluster would send clients to %s. Name %s first",
-                wizard->unit, server->name, wizard->server->name, server->name);
-        }
-        if (!plan_server(wizard, server)) {
+    for (server = wizard->server; server < end; server++) {
+        if (!is_member(wizard, server) && !check_can_join(wizard, server)) {
             return false;
+        }
+    }
+    for (server = wizard->server; server < end; server++) {
+        server->joins_nlb = !is_member(wizard, server);
+        if (server->joins_nlb) {
+            json_t *planned =
+                json_sprintf("%s/%d %s", wizard->floating, wizard->prefix, server->interface);
+
+            json_object_set_new(server->facts, "cluster", json_pack("[o]", planned));
         }
     }
     new_detect_nlb(wizard);
@@ -173,11 +183,12 @@ static bool set_nlb_answer(struct wizard *wizard, const char *answer)
     if (strcasecmp(answer, "n") != 0 && strcasecmp(answer, "no") != 0) {
         return new_fail(wizard, BATON_INVALID, "%s is not yes or no", answer);
     }
-    return wizard->has_nlb ? new_fail(
-                                 wizard, BATON_REFUSED,
-                                 "some servers are not in the NLB cluster %s. Leave out --nlb no",
-                                 wizard->floating)
-                           : new_check_interfaces(wizard);
+    return wizard->has_nlb
+               ? new_fail(
+                     wizard, BATON_REFUSED,
+                     "%s belongs to an NLB cluster. Answer yes, or choose another address",
+                     wizard->floating)
+               : new_check_interfaces(wizard);
 }
 
 bool new_prompt_nlb(struct wizard *wizard)
@@ -189,6 +200,11 @@ bool new_prompt_nlb(struct wizard *wizard)
 
     if (wizard->floating[0] == '\0') {
         return true;
+    }
+    if (wizard->has_nlb && !new_is_on_all(wizard, "cluster", wizard->floating, '/')) {
+        nlb.flag = "--nlb yes to let the other servers join it";
+        nlb.suggestion = NULL;
+        return new_settle_dispute(wizard, &nlb, NULL, "cluster", "the NLB cluster");
     }
     for (int i = 0; i < wizard->n_servers; i++) {
         is_offered = is_offered && !wizard->server[i].has_address &&
@@ -219,7 +235,7 @@ void new_print_nlb_plan(const struct wizard *wizard)
         }
     }
     for (server = wizard->server; server < end; server++) {
-        char *commands = server->joins_nlb ? format_commands(wizard, server) : NULL;
+        char *commands = server->joins_nlb ? format_commands(wizard, server, true) : NULL;
 
         if (commands != NULL) {
             fprintf(
@@ -326,12 +342,14 @@ static bool install_feature(struct wizard *wizard, struct new_server *server)
 
 static bool join_cluster(struct wizard *wizard, struct new_server *server)
 {
-    char *commands = format_commands(wizard, server);
-    char *undo =
-        text_format_alloc("Remove-NlbCluster -InterfaceName '%s' -Force", server->interface);
+    bool is_founder = server == find_founder(wizard);
+    char *commands = format_commands(wizard, server, !is_founder);
+    char interface[QUOTED_SIZE], undo[2 * QUOTED_SIZE];
     bool ok;
 
-    if (server == find_founder(wizard)) {
+    if (is_founder) {
+        quote_interface(server, interface);
+        snprintf(undo, sizeof undo, "Remove-NlbCluster -InterfaceName %s -Force", interface);
         fprintf(wizard->out, "Creating the NLB cluster on %s.\n", server->name);
         ok = run_task(wizard, server, commands, undo) &&
              (is_member(wizard, server) || fail_task(wizard, server, "create the cluster"));
@@ -342,7 +360,6 @@ static bool join_cluster(struct wizard *wizard, struct new_server *server)
             commands, is_stopped_member);
     }
     free(commands);
-    free(undo);
     return ok;
 }
 

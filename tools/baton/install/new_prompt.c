@@ -148,7 +148,7 @@ bool new_settle_dispute(
         if (!new_can_prompt(wizard)) {
             return new_fail_dispute(wizard, unit, kind, subject, advice);
         }
-        new_fail_dispute(wizard, unit, kind, subject, "Check the proposal");
+        new_fail_dispute(wizard, unit, kind, subject, "Check which is right");
         fprintf(wizard->out, "warning: %s.\n", wizard->error.text);
     }
     return new_get_answer(wizard, &open);

@@ -110,11 +110,6 @@ static bool find_candidate_units(struct wizard *wizard)
     return ok;
 }
 
-static bool is_likely_service(const struct wizard *wizard, const char *unit)
-{
-    return wizard->on_windows || new_rate_fact(wizard, NULL, "likely", unit) != NEW_UNREPORTED;
-}
-
 static bool prompt_service(struct wizard *wizard)
 {
     struct question unit = {"Which service?", "--unit", .set = new_set_units};
@@ -125,7 +120,8 @@ static bool prompt_service(struct wizard *wizard)
         return false;
     } else {
         unit.suggestion = print_suggestions(wizard, "unit", NEW_REPORTED, "Services found");
-        if (unit.suggestion != NULL && !is_likely_service(wizard, unit.suggestion)) {
+        if (unit.suggestion != NULL && !wizard->on_windows &&
+            new_rate_fact(wizard, NULL, "likely", unit.suggestion) == NEW_UNREPORTED) {
             unit.suggestion = NULL;
         }
         unit.fallback = new_get_fact(wizard, "smartermail", NEW_AGREED);
@@ -258,10 +254,9 @@ static bool prompt_disk(struct wizard *wizard)
     if (!new_get_answer(wizard, &device)) {
         return false;
     }
-    /* Only one server has mounted the disk. Its word alone could put its files into /etc of
-     * another. */
+    /* Only one server has mounted the disk. Its word could put its files into another's /etc. */
     directory.suggestion = new_get_fact(wizard, "target", NEW_REPORTED);
-    if (directory.suggestion != NULL && !new_can_prompt(wizard)) {
+    if (directory.suggestion != NULL) {
         return new_settle_dispute(wizard, &directory, NULL, "target", "the mount point");
     }
     return new_get_answer(wizard, &directory);
@@ -315,10 +310,8 @@ static bool prompt_address(struct wizard *wizard)
         address.text = "Which address shall clients use?";
         address.suggestion = ip;
         address.fallback = new_get_property(wizard->server, "cluster", 1) == NULL ? ip : NULL;
-        for (int i = 0; i < wizard->n_servers; i++) {
-            if (new_find_property(&wizard->server[i], "cluster", ip, '/') == NULL) {
-                return new_settle_dispute(wizard, &address, NULL, "cluster", "the NLB cluster");
-            }
+        if (!new_is_on_all(wizard, "cluster", ip, '/')) {
+            return new_settle_dispute(wizard, &address, NULL, "cluster", "the NLB cluster");
         }
     } else if (address.given == NULL) {
         print_suggestions(wizard, "address", NEW_REPORTED, "Addresses of the servers");

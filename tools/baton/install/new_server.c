@@ -26,8 +26,7 @@ bool new_inspect_server(
     struct new_output output;
     bool ok = run_function(wizard, server, what, function, first, second, &output);
 
-    new_store_facts(wizard, server, function, ok ? output.out : "");
-    return ok;
+    return new_store_facts(wizard, server, function, ok ? output.out : "") && ok;
 }
 
 const char *new_get_property(const struct new_server *server, const char *kind, size_t index)

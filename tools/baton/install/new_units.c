@@ -104,7 +104,8 @@ static bool check_not_job(struct wizard *wizard, const struct new_server *server
     if (!new_has_property(server, "job", "yes")) {
         return true;
     }
-    if (new_join_facts(new_list_server_facts(server, NULL, "timer"), timers, sizeof timers) == 0) {
+    if (new_join_facts(
+            new_list_facts(wizard, NULL, "timer", NEW_REPORTED), timers, sizeof timers) == 0) {
         advice =
             "Give it a timer and guard that, or set RemainAfterExit=yes if it has a lasting effect";
     }
@@ -193,8 +194,8 @@ static bool choose_instance(struct wizard *wizard, struct new_unit *unit)
     }
     instances = new_list_facts(wizard, unit->name, "serving-instance", NEW_REPORTED);
     if (json_object_size(instances) == 0) {
-        json_object_update_new(
-            instances, new_list_facts(wizard, unit->name, "instance", NEW_REPORTED));
+        json_decref(instances);
+        instances = new_list_facts(wizard, unit->name, "instance", NEW_REPORTED);
     }
     count = new_join_facts(instances, names, sizeof names);
     if (count == 0) {
@@ -325,38 +326,19 @@ static bool set_companions(struct wizard *wizard, const char *answer)
 /* The units of a proxy are started on all servers, which is safe only if they run there already. */
 static bool may_propose(const struct wizard *wizard, const char *kind, const char *name)
 {
+    if (wizard->shape == NEW_PROXY && !new_is_on_all(wizard, kind, name, ' ')) {
+        return false;
+    }
     for (int i = 0; i < wizard->n_servers; i++) {
-        const struct new_server *server = &wizard->server[i];
-        bool runs = new_find_property(server, kind, name, ' ') != NULL;
-        bool would_be_started = wizard->shape == NEW_PROXY && !runs;
-
-        if (would_be_started || new_find_unit_group(wizard, server, name) != NULL) {
+        if (new_find_unit_group(wizard, &wizard->server[i], name) != NULL) {
             return false;
         }
     }
     return !has_unit(wizard, name);
 }
 
-/* A companion usually runs on one server only. The others confirm it if it is in the package of the
- * service there. Postfix and Dovecot are known to belong together. */
-static bool is_confirmed(const struct wizard *wizard, const char *name)
-{
-    if (new_get_mail_port(name) != 0 && new_get_mail_port(wizard->units[0].name) != 0) {
-        return true;
-    }
-    for (int i = 0; i < wizard->n_servers; i++) {
-        const struct new_server *server = &wizard->server[i];
-
-        if (new_find_property(server, "companion", name, ' ') == NULL &&
-            !new_has_property(server, "sibling", name)) {
-            return false;
-        }
-    }
-    return true;
-}
-
 /* Prints why the units of this kind of fact may belong to the service, and appends them to `list`.
- * Skips the keys of `printed`, and adds to them. Returns true if all servers confirm the list. */
+ * Skips the keys of `printed`, and adds to them. Returns true if all servers run those units. */
 static bool print_related_units(
     const struct wizard *wizard, const char *kind, json_t *printed, char *list, size_t size)
 {
@@ -373,7 +355,7 @@ static bool print_related_units(
                 json_object_set_new(printed, name, json_true());
                 names_append(list, size, name);
                 fprintf(wizard->out, "On %s, %s.\n", server->name, fact);
-                are_confirmed &= is_confirmed(wizard, name);
+                are_confirmed &= new_is_on_all(wizard, kind, name, ' ');
             }
         }
     }
@@ -395,13 +377,10 @@ bool new_prompt_companions(struct wizard *wizard)
 
     print_related_units(wizard, "neighbour", printed, neighbours, sizeof neighbours);
     json_decref(printed);
-    if (question.given != NULL) {
-        return new_get_answer(wizard, &question);
-    }
-    if (list[0] == '\0' && neighbours[0] == '\0') {
+    if (question.given == NULL && list[0] == '\0' && neighbours[0] == '\0') {
         return true;
     }
-    if (neighbours[0] != '\0') {
+    if (question.given == NULL && neighbours[0] != '\0') {
         fprintf(wizard->out, "Baton moves %s only if you say so (--with).\n", neighbours);
     }
     if (list[0] == '\0') {

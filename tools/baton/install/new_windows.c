@@ -46,12 +46,10 @@ bool new_check_nlb_addresses(struct wizard *wizard)
         bool is_printed = strcmp(strchr(fact, ' ') + 1, interface) == 0;
 
         snprintf(address, sizeof address, "%.*s", (int)strcspn(fact, " "), fact);
-        for (int k = 1; is_printed && k < wizard->n_servers; k++) {
-            if (new_find_property(&wizard->server[k], "cluster", address, ' ') == NULL) {
-                return new_fail_dispute(
-                    wizard, NULL, "cluster", "the addresses of the NLB cluster",
-                    "Give all its nodes the same addresses");
-            }
+        if (is_printed && !new_is_on_all(wizard, "cluster", address, ' ')) {
+            return new_fail_dispute(
+                wizard, NULL, "cluster", "the addresses of the NLB cluster",
+                "Give all its nodes the same addresses");
         }
     }
     return true;
@@ -153,20 +151,9 @@ void new_print_smartermail(const struct wizard *wizard, FILE *out)
     fprintf(out, "    </policy>\n");
 }
 
-/* A standby has no mail yet, and perhaps other bindings. Neither makes Baton change a standby. */
-static void warn_of_differences(struct wizard *wizard)
-{
-    static const char *const kinds[] = {"mail_folder", "web_port", "web_host", NULL};
-
-    for (const char *const *kind = kinds; *kind != NULL; kind++) {
-        if (!new_check_fact(wizard, *kind, NEW_UNOPPOSED, *kind, "The active server's is used")) {
-            fprintf(wizard->out, "warning: %s.\n", wizard->error.text);
-        }
-    }
-}
-
 bool new_review_smartermail(struct wizard *wizard)
 {
+    static const char *const own_settings[] = {"mail_folder", "web_port", "web_host", NULL};
     static const char advice[] = "Install SmarterMail in the same way on all servers";
     const char *site = get_setting(wizard, "site"), *pool;
 
@@ -186,7 +173,12 @@ bool new_review_smartermail(struct wizard *wizard)
         fprintf(wizard->out, ", with the IIS site %s in the application pool %s", site, pool);
     }
     fprintf(wizard->out, ".\n");
-    warn_of_differences(wizard);
+    /* A standby has no mail yet, and perhaps other bindings. Neither makes Baton change it. */
+    for (const char *const *kind = own_settings; *kind != NULL; kind++) {
+        if (!new_check_fact(wizard, *kind, NEW_UNOPPOSED, *kind, "The active server's is used")) {
+            fprintf(wizard->out, "warning: %s.\n", wizard->error.text);
+        }
+    }
     return true;
 }
 

@@ -15,13 +15,26 @@
 EMBED_TEXT(nlb_clusters_ps1, BATON_NLB_CLUSTERS_PS1);
 EMBED_TEXT(new_server_ps1, BATON_NEW_SERVER_PS1);
 
-bool new_detect_winrm(const struct wizard *wizard)
+bool new_detect_winrm(struct wizard *wizard)
 {
+    const struct args *args = wizard->args;
     const char *address = wizard->server[0].address;
 
-    return wizard->args->winrm_port != 0 ||
-           (wizard->args->ssh_port == 0 && wizard->args->host_keys == NULL &&
-            (new_can_connect(address, 5985, DETECT_S) || new_can_connect(address, 5986, DETECT_S)));
+    wizard->on_windows = args->winrm_port != 0;
+    if (wizard->on_windows || args->ssh_port != 0 || args->host_keys != NULL) {
+        return true;
+    }
+    wizard->on_windows =
+        new_can_connect(address, 5985, DETECT_S) || new_can_connect(address, 5986, DETECT_S);
+    /* Any user of a Linux server can listen on those ports, and would get an NTLM response. */
+    if (wizard->on_windows && new_can_connect(address, 22, DETECT_S)) {
+        return new_fail(
+            wizard, BATON_INVALID,
+            "%s listens for both ssh and WinRM. Add --ssh-port 22 if it runs Linux, or "
+            "--winrm-port 5985 if it runs Windows",
+            wizard->server[0].host);
+    }
+    return true;
 }
 
 void new_print_winrm(

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "baton/install/new.h"
 
+#include <regex.h>
 #include <string.h>
 
 /* What a server prints if `function` is called for `argument`, or for any if that is NULL. */
@@ -75,12 +76,12 @@ bool __wrap_new_run_powershell(
 static void set_up(void)
 {
     args = (struct args){.yes = true, .json = true}; /* --json rules out a prompt. */
-    wizard = (struct wizard){
-        .args = &args,
-        .out = open_memstream(&printed, &printed_len),
-        .n_servers = 2,
-        .server = {
-            {.name = "one", .facts = json_object()}, {.name = "two", .facts = json_object()}}};
+    wizard = (struct wizard){.args = &args,
+                             .out = open_memstream(&printed, &printed_len),
+                             .n_servers = 2,
+                             .server = {
+                                 {.host = "10.9.0.1", .name = "one", .facts = json_object()},
+                                 {.host = "10.9.0.2", .name = "two", .facts = json_object()}}};
 }
 
 static void tear_down(void)
@@ -101,7 +102,7 @@ static const char *inspect(const char *function, const char *kind, const char *v
     char *line = text_format_alloc("%s %s\n", kind, value);
 
     reports = (struct report[REPORTS_MAX]){{ONE, function, NULL, line}};
-    ck_assert(new_inspect_server(&wizard, wizard.server, "inspect", function, "", ""));
+    new_inspect_server(&wizard, wizard.server, "inspect", function, "", "");
     reports = NULL;
     free(line);
     return new_get_property(wizard.server, kind, 0);
@@ -109,8 +110,7 @@ static const char *inspect(const char *function, const char *kind, const char *v
 
 static const char *find_sample(bool (*is_valid)(const char *))
 {
-    static const char *const samples[] = {"ext4",     "/dev/sdb",        "25",     "10.9.0.1",
-                                          "C:\\Mail", "\\\\NAS01\\Mail", "Mail 25"};
+    static const char *const samples[] = {"ext4", "/dev/sdb", "25", "10.9.0.1", "C:\\Mail"};
 
     for (int i = 0; i < COUNT(samples); i++) {
         if (is_valid(samples[i])) {
@@ -146,6 +146,9 @@ static void check_field(const struct new_fact_kind *kind, int field)
         "%s`id`",    "%s;id",       "-%s", "%s,x", "%s/><set/>",     "%s*"};
     bool is_last = kind->field[field + 1] == NULL;
     bool is_message = is_name_listed(kind->name, messages);
+    bool (*last)(const char *) = kind->field[is_last ? field : field + 1];
+    /* A name or path on Windows need not be plain. */
+    bool is_quoted = wizard.on_windows && last("C:\\Mail & Data");
     const char *stored = inspect_field(kind, field, "%s");
 
     ck_assert_msg(stored != NULL, "a valid %s is dropped", kind->name);
@@ -154,6 +157,9 @@ static void check_field(const struct new_fact_kind *kind, int field)
         if (is_message && stored != NULL) {
             ck_assert(is_last || text_is_plain(strndupa(stored, strcspn(stored, " "))));
             ck_assert_ptr_null(strpbrk(stored, "\033\x9B"));
+        } else if (is_quoted && stored != NULL) {
+            ck_assert(is_last || text_is_plain(strndupa(stored, strcspn(stored, " "))));
+            ck_assert_ptr_null(strpbrk(stored, "\033\x9B\"<>*"));
         } else {
             ck_assert_msg(stored == NULL, "stored: %s %s", kind->name, stored);
         }
@@ -195,12 +201,64 @@ TEST(a_plain_word_of_another_type_is_dropped)
     ck_assert_ptr_null(inspect("print_disk_facts", "fstype", "fuse.sh"));
 }
 
-TEST(windows_names_may_have_spaces_and_parentheses)
+TEST(windows_names_need_not_be_plain)
 {
     wizard.on_windows = true;
     ck_assert_ptr_nonnull(inspect("print_unit_state", "Id", "MSSQL$ERP"));
-    ck_assert_ptr_nonnull(inspect("print_unit_state", "service_folder", "C:\\Programs (x86)\\A"));
-    ck_assert_ptr_nonnull(inspect("print_server_facts", "address", "10.9.0.1/24 Réseau #2"));
+    ck_assert_ptr_nonnull(inspect("print_unit_state", "service_folder", "C:\\PROGRA~2\\A (x86)"));
+    ck_assert_ptr_nonnull(inspect("print_unit_state", "mail_folder", "D:\\Bob's Mail, & Data"));
+    ck_assert_ptr_nonnull(inspect("print_server_facts", "address", "10.9.0.1/24 Réseau – #2"));
+}
+
+TEST(an_invalid_mail_folder_is_an_error)
+{
+    wizard.on_windows = true;
+    reports = (struct report[REPORTS_MAX]){
+        {ONE, "print_unit_state", NULL, LOADED("Mail") "mail_folder D:\\Mail\\..\\Windows"}};
+    ck_assert(!new_set_units(&wizard, "Mail"));
+    ck_assert_ptr_nonnull(strstr(wizard.error.text, "invalid mail_folder"));
+}
+
+TEST(a_secondary_address_has_no_prefix)
+{
+    ck_assert_ptr_null(inspect("print_server_facts", "secondary", "10.9.0.100/1"));
+}
+
+/* The second group of a pattern is the first word of a text that the script prints. */
+static const struct {
+    const char *file, *pattern;
+    const struct new_fact_kind *kinds;
+} scripts[] = {
+    {SOURCE_DIR "/tools/baton/install/scripts/new_server.sh",
+     "(echo ['\"]|print \"|printf ['\"]|printf '%s.n' \"|s/\\^[ *]*/|s/\\.\\*/)([A-Za-z-]+)[ \"]",
+     new_linux_facts},
+    {SOURCE_DIR "/tools/baton/install/scripts/new_server.ps1",
+     "(^ +|\\{ |return )['\"]([A-Za-z_]+) ", new_windows_facts},
+};
+
+TEST_EACH(each_kind_that_a_script_prints_is_in_the_table, COUNT(scripts))
+{
+    static const char *const other_words[] = {"the", "HEAD", NULL};
+    char *text = new_read_file(&wizard, scripts[_i].file);
+    regmatch_t match[3];
+    regex_t pattern;
+    int count = 0;
+
+    ck_assert_int_eq(regcomp(&pattern, scripts[_i].pattern, REG_EXTENDED | REG_NEWLINE), 0);
+    for (char *at = text; regexec(&pattern, at, COUNT(match), match, 0) == 0;
+         at += match[0].rm_eo) {
+        const char *name = strndupa(at + match[2].rm_so, (size_t)(match[2].rm_eo - match[2].rm_so));
+        const struct new_fact_kind *kind = scripts[_i].kinds;
+
+        while (kind->name != NULL && strcmp(kind->name, name) != 0) {
+            kind++;
+        }
+        ck_assert_msg(kind->name != NULL || is_name_listed(name, other_words), "no row: %s", name);
+        count++;
+    }
+    ck_assert_int_gt(count, 20);
+    regfree(&pattern);
+    free(text);
 }
 
 /* ---- Agreement ---- */
@@ -237,6 +295,12 @@ static bool choose_smartermail(void)
     return inspect_servers() && new_set_units(&wizard, "Mail") && new_review_smartermail(&wizard);
 }
 
+static bool choose_nlb(void)
+{
+    wizard.on_windows = true;
+    return choose_address() && new_prompt_nlb(&wizard);
+}
+
 static const struct {
     bool (*choose)(void);
     struct report reports[REPORTS_MAX];
@@ -252,12 +316,23 @@ static const struct {
      {{TWO, "print_instances", NULL, "instance web " SHELL "\nserving-instance web " SHELL}},
      "one reports nothing; two reports \"" SHELL "\". Name the instance to guard with --unit"},
     {choose_units,
-     {{TWO, "print_service_facts", NULL, "sibling " SHELL "\ncompanion " SHELL " runs"}},
+     {{TWO, "print_service_facts", NULL, "companion " SHELL " runs"}},
      "one reports nothing; two reports \"" SHELL " runs\". Answer with --with"},
     {choose_port,
      {{ONE, "print_service_facts", NULL, "configured web.service 7000"},
       {TWO, "print_service_facts", NULL, "configured web.service 25"}},
      "one reports \"7000\"; two reports \"25\". Answer with --port"},
+    {choose_port,
+     {{ONE, "print_service_facts", NULL, "configured web.service 7000"},
+      {TWO, "print_service_facts", NULL, "configured web.service 025"}},
+     "one reports \"7000\"; two reports \"025\". Answer with --port"},
+    {choose_units,
+     {{BOTH, "print_unit_state", NULL, LOADED("postfix.service")},
+      {TWO, "print_service_facts", NULL, "companion dovecot.service runs"}},
+     "one reports nothing; two reports \"dovecot.service runs\". Answer with --with"},
+    {choose_nlb,
+     {{TWO, "print_server_facts", NULL, "cluster 10.9.0.100/24 LAN"}},
+     "one reports nothing; two reports \"10.9.0.100/24 LAN\". Answer with --nlb yes"},
     {choose_disk,
      {{ONE, "print_disk_facts", NULL, "identity 1\nfstype xfs"}},
      "one reports \"xfs\"; two reports \"ext4\""},
@@ -290,11 +365,10 @@ TEST(an_alias_may_be_missing_where_the_unit_is_disabled)
     ck_assert_str_eq(wizard.unit, "web.service");
 }
 
-TEST(a_standby_confirms_a_companion_from_the_same_package)
+TEST(a_companion_that_runs_on_all_servers_is_accepted)
 {
     reports = (struct report[REPORTS_MAX]){
-        {ONE, "print_service_facts", NULL, "companion log.service runs"},
-        {TWO, "print_service_facts", NULL, "sibling log.service"},
+        {BOTH, "print_service_facts", NULL, "companion log.service runs"},
         {BOTH, "print_unit_state", "log.service", LOADED("log.service")}};
     ck_assert(choose_units());
     ck_assert_str_eq(wizard.unit, "web.service, log.service");
@@ -311,4 +385,30 @@ TEST(one_server_cannot_choose_the_compared_files)
     ck_assert(new_choose_same_files(&wizard));
     ck_assert_str_eq(wizard.same_files, "/etc/web");
     ck_assert_str_eq(wizard.accepted, "");
+}
+
+/* ---- NLB ---- */
+
+TEST(a_refused_cluster_leaves_no_plan)
+{
+    args.nlb = "yes";
+    reports = (struct report[REPORTS_MAX]){{TWO, "print_nlb_state", NULL, "obstacle DHCP"}};
+    ck_assert(!choose_nlb());
+    ck_assert(!wizard.server[ONE].joins_nlb);
+    ck_assert(!wizard.server[TWO].joins_nlb);
+    ck_assert_ptr_null(new_get_property(wizard.server, "cluster", 0));
+}
+
+TEST(a_printed_command_has_typed_hosts_and_only_plain_interfaces)
+{
+    args.nlb = "yes";
+    reports = (struct report[REPORTS_MAX]){
+        {TWO, "print_server_facts", NULL, "cluster 10.9.0.100/24 a'; b’ (LAN)"}};
+    ck_assert(choose_nlb());
+    new_print_nlb_plan(&wizard);
+    fflush(wizard.out);
+    ck_assert_ptr_nonnull(strstr(printed, "# OTHER_INTERFACE stands for 'a''; b'’ (LAN)'\n"));
+    ck_assert_ptr_nonnull(strstr(
+        printed, "-HostName 10.9.0.2 -InterfaceName OTHER_INTERFACE -NewNodeName 10.9.0.1 "
+                 "-NewNodeInterface 'eth0'\n"));
 }

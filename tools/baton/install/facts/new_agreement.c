@@ -8,7 +8,8 @@
 
 #define QUOTED_MAX 128 /* how much of one server's values an error quotes */
 
-json_t *new_list_server_facts(const struct new_server *server, const char *unit, const char *kind)
+static json_t *list_server_facts(
+    const struct new_server *server, const char *unit, const char *kind)
 {
     json_t *values = json_object();
     size_t len = unit != NULL ? strlen(unit) : 0;
@@ -30,7 +31,7 @@ enum new_support new_rate_fact(
     int n_for = 0, n_against = 0;
 
     for (int i = 0; i < wizard->n_servers; i++) {
-        json_t *values = new_list_server_facts(&wizard->server[i], unit, kind);
+        json_t *values = list_server_facts(&wizard->server[i], unit, kind);
 
         if (json_object_get(values, value) != NULL) {
             n_for++;
@@ -56,7 +57,7 @@ json_t *new_list_facts(
     void *next;
 
     for (int i = 0; i < wizard->n_servers; i++) {
-        json_object_update_new(values, new_list_server_facts(&wizard->server[i], unit, kind));
+        json_object_update_new(values, list_server_facts(&wizard->server[i], unit, kind));
     }
     json_object_foreach_safe(values, next, value, unused)
     {
@@ -65,6 +66,17 @@ json_t *new_list_facts(
         }
     }
     return values;
+}
+
+bool new_is_on_all(
+    const struct wizard *wizard, const char *kind, const char *prefix, char separator)
+{
+    for (int i = 0; i < wizard->n_servers; i++) {
+        if (new_find_property(&wizard->server[i], kind, prefix, separator) == NULL) {
+            return false;
+        }
+    }
+    return true;
 }
 
 const char *new_get_fact(const struct wizard *wizard, const char *kind, enum new_support least)
@@ -105,7 +117,7 @@ bool new_fail_dispute(
     for (int i = 0; i < wizard->n_servers; i++) {
         const struct new_server *server = &wizard->server[i];
 
-        new_join_facts(new_list_server_facts(server, unit, kind), list, sizeof list);
+        new_join_facts(list_server_facts(server, unit, kind), list, sizeof list);
         text_append(&out, "%s%s reports ", i > 0 ? "; " : "", server->name);
         text_append(&out, list[0] != '\0' ? "\"%s\"" : "nothing%s", list);
     }

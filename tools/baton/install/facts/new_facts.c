@@ -47,11 +47,6 @@ static bool is_path(const char *text)
     return is_plain(text) && text[0] == '/' && strstr(text, "/..") == NULL;
 }
 
-static bool is_device(const char *text)
-{
-    return is_path(text) && strstr(text, "/dev/") == text;
-}
-
 /* For other types, mount would run a helper program or ignore the device. */
 static bool is_file_system(const char *text)
 {
@@ -89,36 +84,17 @@ static bool is_network(const char *text)
     return ok && is_plain(text);
 }
 
-/* The name of a service, interface, site or pool, or a path. It may have spaces, parentheses and
- * letters of any language, so it enters XML only escaped. It has no quotes: PowerShell also takes
- * those from U+2018 for quotes. */
+/* The name of a service, interface, site or pool, or a path. It need not be plain, so it enters XML
+ * only escaped, PowerShell only quoted, and no command that is printed. */
 static bool is_windows_name(const char *text)
 {
-    for (const char *c = text; *c != '\0'; c++) {
-        if ((unsigned char)*c < 0x80 && strchr(NEW_ALNUM " ._-+#$():/\\", *c) == NULL) {
-            return false;
-        }
-    }
     return strchr(" -", text[0]) == NULL && strlen(text) < NEW_WORD_SIZE &&
-           strstr(text, "$(") == NULL && strstr(text, "\xE2\x80") == NULL;
+           strpbrk(text, "\"<>|*?") == NULL;
 }
 
 static bool is_windows_folder(const char *text)
 {
     return is_windows_name(text) && strstr(text, ":\\") == text + 1 && strstr(text, "\\..") == NULL;
-}
-
-static bool is_windows_share(const char *text)
-{
-    return is_windows_name(text) && strstr(text, "\\\\") == text && strstr(text, "\\..") == NULL;
-}
-
-/* "SERVICE PORT" is one field, because the service's name may have spaces. */
-static bool is_windows_listener(const char *text)
-{
-    const char *space = strrchr(text, ' ');
-
-    return is_windows_name(text) && space != NULL && is_port(space + 1);
 }
 
 /* ---- The kinds of facts ---- */
@@ -128,10 +104,10 @@ const struct new_fact_kind new_linux_facts[] = {
     {"print_server_facts", "boot", {is_name}},
     {"print_server_facts", "hypervisor", {is_name}},
     {"print_server_facts", "mount", {is_path}},
-    {"print_server_facts", "disk", {is_device}},
+    {"print_server_facts", "disk", {is_path}},
     {"print_server_facts", "program", {is_name}},
     {"print_server_facts", "address", {is_network, is_plain}},
-    {"print_server_facts", "secondary", {is_network}},
+    {"print_server_facts", "secondary", {is_address}},
     {"print_candidate_units", "unit", {is_unit}},
     {"print_candidate_units", "likely", {is_unit}},
     {"print_instances", "instance", {is_unit, is_unit}},
@@ -157,7 +133,6 @@ const struct new_fact_kind new_linux_facts[] = {
     {"print_service_facts", "bound", {is_unit, is_port, is_bound_address}},
     {"print_service_facts", "binds", {is_unit, is_port, is_plain}},
     {"print_service_facts", "site", {is_unit, is_port, is_name}},
-    {"print_service_facts", "sibling", {is_unit}},
     {"print_service_facts", "companion", {is_unit, is_text}},
     {"print_service_facts", "neighbour", {is_unit, is_text}},
     {"print_first_line", "first-line", {is_text}},
@@ -182,7 +157,7 @@ const struct new_fact_kind new_windows_facts[] = {
     {"print_server_facts", "hypervisor", {is_name}},
     {"print_server_facts", "smartermail", {is_windows_name}},
     {"print_server_facts", "unit", {is_windows_name}},
-    {"print_server_facts", "listens", {is_windows_listener}},
+    {"print_server_facts", "listens", {is_windows_name}}, /* SERVICE PORT */
     {"print_server_facts", "address", {is_network, is_windows_name}},
     {"print_server_facts", "cluster", {is_network, is_windows_name}},
     {"print_server_facts", "started", {is_address}},
@@ -192,7 +167,7 @@ const struct new_fact_kind new_windows_facts[] = {
     {"print_unit_state", "UnitFileState", {is_name}},
     {"print_unit_state", "service_folder", {is_windows_folder}},
     {"print_unit_state", "mail_folder", {is_windows_folder}},
-    {"print_unit_state", "share", {is_windows_share}},
+    {"print_unit_state", "share", {is_windows_name}},
     {"print_unit_state", "site", {is_windows_name}},
     {"print_unit_state", "pool", {is_windows_name}},
     {"print_unit_state", "web_port", {is_port}},
@@ -224,14 +199,13 @@ static bool is_valid(const struct new_fact_kind *kind, const char *value)
     return ok;
 }
 
-/* Returns a new array with the valid values of one kind, and warns of the first invalid one. */
-static json_t *parse_values(
-    const struct wizard *wizard, const struct new_server *server, const struct new_fact_kind *kind,
-    const char *report)
+/* Stores the valid values of one kind. Copies the first invalid one to the empty `invalid`. */
+static void store_values(
+    struct new_server *server, const struct new_fact_kind *kind, const char *report,
+    char invalid[QUOTED_MAX])
 {
     char *copy = strdup(report), *rest;
     json_t *values = json_array();
-    bool has_warned = false;
 
     text_repair_utf8(copy);
     text_replace_controls(copy, "\n");
@@ -242,30 +216,35 @@ static json_t *parse_values(
         }
         if (is_valid(kind, line)) {
             json_array_append_new(values, json_string(line));
-        } else if (!has_warned) {
-            char quoted[QUOTED_MAX];
-
-            text_copy(quoted, sizeof quoted, line);
-            fprintf(
-                wizard->out, "warning: %s reports an invalid %s, which is ignored: \"%s\"\n",
-                server->host, kind->name, quoted);
-            has_warned = true;
+        } else if (invalid[0] == '\0') {
+            text_copy(invalid, QUOTED_MAX, line);
         }
     }
+    json_object_set_new(server->facts, kind->name, values);
     free(copy);
-    return values;
 }
 
-void new_store_facts(
-    const struct wizard *wizard, struct new_server *server, const char *function,
-    const char *report)
+bool new_store_facts(
+    struct wizard *wizard, struct new_server *server, const char *function, const char *report)
 {
     const struct new_fact_kind *kind = wizard->on_windows ? new_windows_facts : new_linux_facts;
 
     for (; kind->name != NULL; kind++) {
+        char invalid[QUOTED_MAX] = "";
+
         if (strcmp(kind->function, function) == 0) {
-            json_object_set_new(
-                server->facts, kind->name, parse_values(wizard, server, kind, report));
+            store_values(server, kind, report, invalid);
         }
+        if (invalid[0] == '\0') {
+            continue;
+        }
+        baton_fail(
+            &wizard->error, BATON_REFUSED, "%s reports an invalid %s: \"%s\"", server->host,
+            kind->name, invalid);
+        if (kind->field[0] == is_windows_folder) {
+            return false;
+        }
+        fprintf(wizard->out, "warning: %s. The value is ignored.\n", wizard->error.text);
     }
+    return true;
 }

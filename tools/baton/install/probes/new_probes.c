@@ -179,7 +179,8 @@ static bool prompt_port(struct wizard *wizard, struct new_unit *unit)
         snprintf(text, sizeof text, "Which TCP port shall Baton probe for %s?", unit->name);
     }
     wizard->asked = unit;
-    if (new_rate_fact(wizard, unit->name, kind, proposal) == NEW_REPORTED) {
+    if (strcmp(proposal, NEW_NONE) != 0 &&
+        new_rate_fact(wizard, unit->name, kind, proposal) < NEW_UNOPPOSED) {
         return new_settle_dispute(wizard, &question, unit->name, kind, "the port");
     }
     return new_get_answer(wizard, &question);

@@ -327,7 +327,6 @@ print_configuration() {
 print_companions() {
     endpoints=$(list_used_endpoints "$1" | tr '\n' ' ')
     siblings=$(list_package_units "$1" | tr '\n' ' ')
-    printf 'sibling %s\n' $siblings
     printf '%s\n' "$listeners" | while read -r kind unit port _; do
         relation=companion
         if [ -z "$unit" ] || is_in "$unit" "$seen" || is_infrastructure "$unit"; then
@@ -423,7 +422,7 @@ print_server_facts() {
     fi
     ip -o address show scope global | while read -r _ link _ address rest; do
         echo "address $address $link"
-        case $rest in *secondary*) echo "secondary $address" ;; esac
+        case $rest in *secondary*) echo "secondary ${address%/*}" ;; esac
     done
 }
 
