@@ -14,6 +14,7 @@ local DOVECOT   = script_file "mail/dovecot.sh"
 local USERS     = script_file "mail/users.sh"
 local MAILBOXES = script_file "mail/mailboxes.sh"
 local RECIPIENT = script_file "mail/recipient.sh"
+local BOUNCES   = script_file "mail/bounces.sh"
 
 local function check_mailboxes(prefix, node)
     local result = node:exec { command = remote.shell(prefix .. MAILBOXES, group.share), timeout = 25 }
@@ -29,6 +30,20 @@ local function check_mailboxes(prefix, node)
         return "skipped", "the configuration files name no directory"
     end
     return true, "in " .. group.share
+end
+
+local function check_bounces(prefix, options, node)
+    local result = node:exec { command = remote.shell(prefix .. BOUNCES), timeout = 20 }
+    if not result.ok then
+        return remote.to_unknown(result)
+    end
+    local service = result.out:match "^bounces (%S+)"
+    if not service then
+        return true, "mail would wait in the queue"
+    end
+    local instance = { options.postfix_config and " -c " .. remote.quote(options.postfix_config) or "" }
+    return false, "Postfix would bounce accepted mail while its storage is missing or read-only",
+        { "on %s: postconf%s -P %s/unix/soft_bounce=yes && postfix%s reload", node.name, instance, service, instance }
 end
 
 -- Returns a mailbox that the active node has, or nil.
@@ -63,7 +78,8 @@ local function check_recipient(prefix, options, node)
     return true, recipient .. " is accepted"
 end
 
---- Returns the checks for a policy's `checks`: same-postfix, same-dovecot, same-users, recipient and mailboxes.
+--- Returns the checks for a policy's `checks`: same-postfix, same-dovecot, same-users, recipient, soft-bounce and
+--- mailboxes.
 ---@param options { postfix_config?: string, dovecot_config?: string, port?: integer, recipient?: string }  port: that
 ---   of SMTP. recipient: by default a mailbox from the active node's tables
 ---@return Check[]
@@ -83,6 +99,8 @@ function mail_checks.make(options)
             advice = "give each user the same UID, GID, home and password on all servers: useradd -u UID NAME" },
         check { name = "recipient", title = "a real recipient is not refused", timeout = 90,
             run = function(node) return check_recipient(prefix, options, node) end },
+        check { name = "soft-bounce", title = "a storage fault only delays mail",
+            run = function(node) return check_bounces(prefix, options, node) end },
     }
     if group.share then
         table.insert(checks, check { name = "mailboxes", title = "the mailboxes are on the share",

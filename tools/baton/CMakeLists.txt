@@ -23,6 +23,9 @@ embed(install/new_winrm.c BATON_NLB_CLUSTERS_PS1 ../../lua/scripts/nlb/clusters.
 embed(verify/windows_check.c BATON_WINDOWS_CHECK_PS1 verify/windows_check.ps1)
 embed(install/new_fence.c BATON_WATCHER_COMMON_SH ../../lua/scripts/watcher/common.sh)
 embed(install/new_fence.c BATON_WATCHER_ARM_SH ../../lua/scripts/watcher/arm.sh)
+embed(install/probes/new_bounces.c BATON_FIND_OWNER_SH ../../lua/scripts/remote/find_owner.sh)
+embed(install/probes/new_bounces.c BATON_MAIL_COMMON_SH ../../lua/scripts/mail/common.sh)
+embed(install/probes/new_bounces.c BATON_MAIL_BOUNCES_SH ../../lua/scripts/mail/bounces.sh)
 
 add_executable(baton cli/main.c commands.c run_migrate.c)
 target_compile_definitions(baton PRIVATE BATON_BIN_DIRECTORY="${CMAKE_INSTALL_FULL_BINDIR}")

@@ -62,6 +62,10 @@ check "... cold, with a unit that may not run twice" plans 'value="cold"' --unit
 check "... whose port is found while it is stopped" has_said '<unit name="redis-server.service" port="6379"/>'
 check "... or only its ports" plans '<unit name="dovecot.service" port="143"/> <unit name="postfix@-.service" port="25"/>' \
     --unit postfix --mail-policy none
+check "soft_bounce needs no warning" not plans 'would bounce' --unit postfix
+lab_on server02 postconf -PX local/unix/soft_bounce
+check "a Postfix that would bounce is named before the plan" plans \
+    'on server02: postconf -P local/unix/soft_bounce=yes && postfix reload Baton will:' --unit postfix
 check "a hollow unit without instances is refused" plans 'only starts other units' --unit hollow
 check "a second --unit adds a unit" plans '<unit name="greeter.service" port="2121" expect="220"/> <unit name="backend.service"/>' \
     --unit greeter --unit backend

@@ -25,7 +25,7 @@ add_tables() {
         printf 'passdb passwd-file {\n passwd_file_path = /etc/dovecot/users\n}\n'
     fi >>"$(lab_disk "$1")/etc/dovecot/dovecot.conf"
     set_postfix "$1" virtual_alias_maps=hash:/etc/postfix/virtual smtp_sasl_password_maps=hash:/etc/postfix/logins \
-        alias_maps=hash:/etc/postfix/aliases "mydestination=$1.baton.test,$1,local.test" "mail_spool_directory=$LAB_SHARE/"
+        alias_maps=hash:/etc/postfix/aliases "mydestination=$1.baton.test,$1,baton.test"
 }
 
 # Prints the seconds at which Dovecot on the active server has logged a probe.
@@ -36,13 +36,14 @@ require "the servers get tables" lab_each add_tables
 lab_guard same_files=/etc/site failback=false
 check "the probes become rare" wait_for 90 is_quiet
 preflight
-check "equal servers pass with their own names" not names '^(same-|mailboxes|recipient)'
+check "equal servers pass with their own names" not names '^(same-|mailboxes|recipient|soft-bounce)'
 check "a real recipient was tried" grep -q 'post@baton.test is accepted' "$LAB_DIR/preflight"
 
 lab_on server01 sh -ec "cd /etc/postfix
     echo 'sales@baton.test post@baton.test' >>virtual; echo 'relay.test me:s3cret2' >logins; echo 'server01_boss: post' >>aliases
     postmap virtual logins; postalias aliases; useradd carol
     echo 'bert:{PLAIN}s3cret' >>/etc/dovecot/users; echo b >/etc/site/key"
+lab_on server02 postconf -PX local/unix/soft_bounce
 set_postfix server02 mail_spool_directory=/var/mail
 preflight
 for text in 'sales@baton.test is only on server01' 'relay.test differs' 'server01_boss is only' 'carol is only' \
@@ -51,11 +52,17 @@ for text in 'sales@baton.test is only on server01' 'relay.test differs' 'server0
 done
 check "no secret is shown" not grep s3cret "$LAB_DIR/preflight"
 
+advice=$(jq -r '.groups[0].checks[] | select(.name == "soft-bounce" and .outcome == "fail").advice' "$LAB_DIR/preflight")
+check "a Postfix that would bounce is named" test "${advice%%:*}" = "on server02"
+check "the advice is a command" lab_on server02 sh -c "${advice#*:}"
+set_postfix server02 "mail_spool_directory=$LAB_SHARE/boxes/"
+
 for server in server01 server02; do
     set_postfix $server 'smtpd_recipient_restrictions=permit_mynetworks,defer'
 done
 preflight
 check "a deferred probe is no fault" not names '^(recipient|probes)'
+check "the advice has helped" not names '^soft-bounce'
 lab_each set_postfix smtpd_recipient_restrictions= virtual_alias_maps=hash:/etc/postfix/missing
 check "a missing table is noticed on both servers" wait_for 20 lab_status 'all(.nodes[]; .healthy == "no")'
 check "nothing was restarted" not lab_log_has event=remediation

@@ -250,24 +250,15 @@ int new_report_checks(struct wizard *wizard, const json_t *checks)
     static const char *const later[] = {"drill", "fence", "licence", NULL};
     static const char *const by_set_up[] = {
         "failover-config", "failover-same", "share-used", "paths", "ports", "iis", "probes", NULL};
-    static const char *const warnings[] = {
-        "announced",
-        "source-address",
-        "other-holders",
-        "clock",
-        "same-software",
-        "same-postfix",
-        "same-dovecot",
-        "same-users",
-        "same-settings",
-        "dependents",
-        "same-files",
-        "local-data",
-        "bind-mounts",
-        "floating-answers",
-        "service-certificate",
-        "firewall",
-        NULL};
+    static const char *const warnings[] = {"announced",        "source-address",
+                                           "other-holders",    "clock",
+                                           "same-software",    "same-postfix",
+                                           "same-dovecot",     "same-users",
+                                           "soft-bounce",      "same-settings",
+                                           "dependents",       "same-files",
+                                           "local-data",       "bind-mounts",
+                                           "floating-answers", "service-certificate",
+                                           "firewall",         NULL};
     const json_t *check;
     int failed = 0;
     size_t i;
@@ -608,6 +599,7 @@ static int create_group(struct wizard *wizard)
         !new_choose_accounts(wizard)) {
         return new_report_failure(wizard, NEW_UNTOUCHED);
     }
+    new_check_bounces(wizard);
     new_build_paths(wizard);
     print_plan(wizard);
     if (wizard->args->dry_run || wizard->args->yes || !new_can_prompt(wizard)) {

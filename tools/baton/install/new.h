@@ -287,6 +287,11 @@ bool new_is_unedited_policy(const char *path);
 /* Returns true if the group's policy is the shipped policy `name`, or extends it directly. */
 bool new_has_policy(const struct config_group *group, const char *name);
 
+/* ---- probes/new_bounces.c ---- */
+
+/* With the mail policy, prints the findings of its check "soft-bounce" as warnings. */
+void new_check_bounces(struct wizard *wizard);
+
 /* ---- new_files.c ---- */
 
 /* Sets `same_files` from the option or to the units' configuration, and `accepted` to the keys that

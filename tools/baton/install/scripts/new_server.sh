@@ -535,6 +535,9 @@ test_self_fencing() {
     fi
 }
 
+# print_bounces SCRIPT
+print_bounces() { postfix_config=/etc/postfix sh -c "$1" </dev/null; }
+
 # control_unit VERB "UNIT…"
 control_unit() {
     if [ "$1" = stop ] && read_service "$2"; then
