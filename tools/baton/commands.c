@@ -87,7 +87,9 @@ const struct command commands[] = {
      "  baton maintenance server01 --end\n"},
     {"stop", "[GROUP]", 1, 1, command_stop, "stop the service on purpose, until `baton start`",
      "The stop raises no alarm, and survives a restart of batond. The floating\n"
-     "address is removed too. Waits until the service is confirmed stopped.\n",
+     "address is removed too. Waits until the service is confirmed stopped.\n"
+     "Required services, such as the daemons of a hot pair, keep running: use\n"
+     "`systemctl stop` on each server, and `systemctl start` before `baton start`.\n",
      "  baton stop mail --reason \"new file server\"\n"},
     {"start", "[GROUP]", 1, 1, command_start,
      "start a stopped service, if possible where it ran last", NULL, "  baton start mail\n"},

@@ -117,6 +117,7 @@ struct policy_transition {
 
 struct policy_resource {
     const char *sim_name;   /* the resource's name in the simulator: "service:postfix" */
+    const char *unit;       /* its systemd unit, or NULL */
     const char *start_hook; /* hook event that runs before the start, or NULL */
     int port;               /* the resource's port; 0: none */
 };

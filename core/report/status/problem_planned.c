@@ -19,6 +19,76 @@ static void find_failed_stop(const json_t *group, const json_t *node, json_t *pr
     problem_add(problems, &problem);
 }
 
+/* Appends on which nodes a required service runs, or may run. Returns false if it is stopped on
+ * all of them. A failed service may still have processes. */
+static bool describe_required(const json_t *group, size_t index, struct problem *problem)
+{
+    json_t *places = json_array();
+    const json_t *node, *service = NULL;
+    char names[256];
+    size_t i, count;
+
+    EACH_NODE(group, i, node)
+    {
+        service = json_array_get(json_object_get(node, "required"), index);
+        if (!member_equals(service, "state", "stopped")) {
+            const char *state = member_equals(service, "state", "running") ? "running" : "unknown";
+
+            json_array_append_new(
+                places, json_pack("{s:s,s:s}", "name", get_string(node, "name"), "state", state));
+        }
+    }
+    if (problem_join_names(places, "state", "running", names) > 0) {
+        APPEND(problem->cause, "%s still runs on %s.", get_string(service, "name"), names);
+    }
+    if (problem_join_names(places, "state", "unknown", names) > 0) {
+        APPEND(problem->cause, "%s may still run on %s.", get_string(service, "name"), names);
+    }
+    count = json_array_size(places);
+    json_decref(places);
+    return count > 0;
+}
+
+/* Baton does not stop required services, such as the daemons of a hot pair. */
+static void describe_remaining(const json_t *group, struct problem *problem)
+{
+    const json_t *first_node = json_array_get(json_object_get(group, "nodes"), 0), *service;
+    char units[256] = "";
+    size_t i;
+
+    json_array_foreach(json_object_get(first_node, "required"), i, service)
+    {
+        if (!describe_required(group, i, problem)) {
+            continue;
+        }
+        if (member_equals(service, "kind", "unit")) {
+            APPEND(units, "%s", get_string(service, "unit"));
+        } else {
+            APPEND(problem->advice, "To stop %s too, do so by hand.", get_string(service, "name"));
+        }
+    }
+    if (units[0] != '\0') {
+        APPEND(problem->advice, "To stop what still runs, use `systemctl stop %s` there.", units);
+    }
+}
+
+/* A start of the address fails while the service that must answer there is stopped. */
+static void advise_start(const json_t *group, struct problem *problem)
+{
+    const char *first = "";
+    const json_t *node;
+    size_t i;
+
+    EACH_NODE(group, i, node)
+    {
+        if (find_item(node, "required", "state", "stopped") != NULL) {
+            first = ", start its required services on each server, and then";
+        }
+    }
+    APPEND(
+        problem->advice, "To start the group%s: baton start %s", first, get_string(group, "name"));
+}
+
 void problem_find_stop(const json_t *group, json_t *problems)
 {
     struct problem problem = {.code = "stopped", .planned = true};
@@ -37,7 +107,8 @@ void problem_find_stop(const json_t *group, json_t *problems)
     }
     APPEND(problem.effect, "%s", problem.busy ? "is being stopped" : "is stopped");
     APPEND(problem.cause, "This is planned (%s).", get_string(group, "stopped_why"));
-    APPEND(problem.advice, "To start it: baton start %s", get_string(group, "name"));
+    describe_remaining(group, &problem);
+    advise_start(group, &problem);
     if (problem.busy) {
         problem_add(problems, &problem);
     }

@@ -157,8 +157,10 @@ static void add_maintenance_keys(json_t *object, const struct group_node *node, 
 
 /* Returns the node's resources or required services from index `first` up to `end`. */
 static json_t *resources_to_json(
-    const struct moment *moment, const struct group *group, int node, int first, int end)
+    const struct moment *moment, const struct controller *controller, int node, int first, int end)
 {
+    const struct policy_table *table = policy_definition(controller_policy(controller));
+    const struct group *group = controller_group(controller);
     const struct group_rules *rules = &group->rules;
     json_t *array = json_array();
     char reason[GROUP_TEXT_MAX];
@@ -179,6 +181,9 @@ static json_t *resources_to_json(
             set_integer(object, "for_ms", compute_age_ms(moment, resource->condition.since_ms));
         }
         set_string(object, "detail", resource->status.detail);
+        if (table->resource[i].unit != NULL) {
+            set_string(object, "unit", table->resource[i].unit);
+        }
         if (resource->status.added && resource->status.crashed) {
             set_member(object, "never_worked", json_true());
         }
@@ -260,11 +265,13 @@ static json_t *node_to_json(
         set_integer(object, "status_for_ms", compute_age_ms(moment, node->status.since_ms));
     }
     set_member(
-        object, "resources", resources_to_json(moment, group, index, 0, group->rules.n_resources));
+        object, "resources",
+        resources_to_json(moment, controller, index, 0, group->rules.n_resources));
     set_member(
         object, "required",
         resources_to_json(
-            moment, group, index, group->rules.n_resources, group_count_judged(&group->rules)));
+            moment, controller, index, group->rules.n_resources,
+            group_count_judged(&group->rules)));
     set_member(
         object, "start_failure",
         start_failure_to_json(moment, controller_last_failed_start(controller, index)));

@@ -90,6 +90,7 @@ cp "$LAB_DIR/output" "$LAB_DIR/dialog"
 check "the wizard asks twelve questions at most" test "$(grep -cE '\? |[Pp]assword.*: ' "$LAB_DIR/dialog")" -le 12
 check "its plan fits a screen" test "$(sed -n '/^Baton will:/,/Go ahead/p' "$LAB_DIR/dialog" | wc -l)" -le 24
 check "the group has the mail policy" lab_on server03 grep 'extends = "postfix-floating-ip"' /etc/baton/mail.lua
+check "neither server would bounce mail" not grep "would bounce" "$LAB_DIR/dialog"
 check "the old mail is at the floating address" has_mails "$LAB_FLOATING" INBOX 1
 check "the move and its return" manual_type server03 $page move
 check "the test message has arrived" messages_expect TEST
@@ -104,6 +105,15 @@ check "a mailbox is added on one server" manual_type server01 baton-mail.7 mailb
 check "... which preflight notices" not lab_baton preflight mail
 check "... until the other has it too" manual_type server02 baton-mail.7 mailbox
 check "... and preflight passes" lab_baton preflight mail
+
+stop_group() { lab_baton stop mail | tee "$LAB_DIR/stopped" | grep 'postfix still runs on server01 and server02'; }
+has_stopped_all() { lab_headline_has 'mail is stopped' && ! lab_baton status mail | grep 'still run'; }
+check "baton stop says what still runs" stop_group
+check "its advice is a command" lab_parallel "${LAB_NODES[*]}" lab_on sh -ec "$(grep -o 'systemctl stop [^`]*' "$LAB_DIR/stopped")"
+check "... after which nothing runs" wait_for 30 has_stopped_all
+lab_parallel "${LAB_NODES[*]}" lab_on systemctl start postfix dovecot
+check "baton start" lab_baton start mail
+require "... and all is well again" wait_for 60 lab_all_well server01
 
 lab_power_off server01
 require "after a power cut, server02 takes over by itself" wait_for 60 lab_is_active server02

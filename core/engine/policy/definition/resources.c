@@ -59,6 +59,9 @@ static void read_resource(lua_State *L, int index, int i)
     lua_getfield(L, index, "start_hook");
     table->resource[i].start_hook = table_anchor_string(L, -1);
     lua_pop(L, 1);
+    lua_getfield(L, index, "unit");
+    table->resource[i].unit = table_anchor_string(L, -1);
+    lua_pop(L, 1);
     if (lua_getfield(L, index, "sim_name") != LUA_TSTRING) {
         table_raise_error(L, index, "the field `sim_name` of a resource must be a text");
     }
