@@ -22,7 +22,7 @@ enum baton_err {
     BATON_ALREADY,   /* the requested state exists, so nothing was done; a success for users */
 };
 
-#define BATON_ERROR_TEXT_MAX 1536
+#define BATON_ERROR_TEXT_MAX 1664
 
 struct baton_error {
     enum baton_err code;

@@ -7,13 +7,13 @@ local advice_text    = require "advice_text"
 local assembled      = require "assembled"
 local autostart      = require "autostart"
 local comparison     = require "comparison"
-local cross_platform = require "cross_platform"
 local dependents     = require "dependents"
 local findings       = require "findings"
 local floating_ip    = require "floating_ip"
 local limits         = require "limits"
 local remote         = require "remote"
 local resource       = require "resource"
+local same_data      = require "same_data"
 local service_checks = require "service_checks"
 local setting_values = require "setting_values"
 local tables         = require "tables"
@@ -176,84 +176,20 @@ local function make_share_check(spec, tools)
     }
 end
 
--- Scripts to create, find and remove a test file on the share; $1 is the share and $2 a number. The file is a
--- directory, because mkdir and rmdir follow no link that another user of the share may have put there.
-local function make_token_script(command, failure_code)
-    return ([[%s
-token=$2
-run() { $as %s "$place/.baton-token-$token"; }
-try_on_share "$1" run || exit %d]]):format(script_file "linux/share_users.sh", command, failure_code)
-end
-local PUT = make_token_script("mkdir --", 1)
-local GET = make_token_script("test -d", 3)
-local DROP = make_token_script("rmdir --", 1)
-
-local WIN_PATH = [[
-$share = $args[0]
-$token = $args[1]
-$path = [IO.Path]::Combine($share, '.baton-token-' + $token)
-]]
-local WIN_PUT = WIN_PATH .. "[IO.File]::WriteAllText($path, $token)"
-local WIN_GET = WIN_PATH .. [[
-try { $said = [IO.File]::ReadAllText($path) }
-catch [IO.FileNotFoundException], [IO.DirectoryNotFoundException] { exit 3 }
-if ($said -cne $token) { exit 3 }]]
-local WIN_DROP = WIN_PATH .. "[IO.File]::Delete($path)"
-
--- Checks that the node can read the share's test file. Retries once: an NFS client may have cached the directory.
-local function can_read_token(node, token)
-    local ok, detail
-    for attempt = 1, 2 do
-        local result = cross_platform.run(node, 20, GET, WIN_GET, group.share, token)
-        ok, detail = remote.to_yes_no(result, NO, { yes = "", no = "" })
-        if ok ~= false or attempt == 2 then
-            return ok, detail
-        end
-        sleep(1)
-    end
-end
-
-local function check_token_visible(first, token)
-    local others, unsure = {}, {}
-    for i = 2, #group.nodes do
-        local node = group.nodes[i]
-        local ok, detail = can_read_token(node, token)
-        if ok == false then
-            others[#others + 1] = node.name
-        elseif ok == nil then
-            unsure[#unsure + 1] = ("%s: %s"):format(node.name, detail)
+local function check_same_data(list)
+    local active = group.last_active or group.active_node or assembled.find_active_node()
+    local advice = { "compare what is mounted as %s on %s", { group.share }, { format_node_names(group.nodes) } }
+    local verdict, detail = true, ("a test file written by %s was read on all servers"):format(active.name)
+    for _, node in ipairs(group.nodes) do
+        if node ~= active then
+            local is_same, why = same_data.compare(list, node, active)
+            if not is_same and verdict ~= false then
+                verdict, detail = is_same, why
+            end
         end
     end
-    if #others > 0 then
-        return false, ("a test file written by %s is not visible on %s"):format(first.name, table.concat(others, ", "))
-    elseif #unsure > 0 then
-        return nil, table.concat(unsure, "; ")
-    end
-    return true, ("a test file written by %s was read on all servers"):format(first.name)
+    return verdict, detail, advice
 end
-
--- Writes a test file with a random name to the share on the first node, reads it on the others, and removes it.
-local same_share = {
-    name = "share-same", title = "all servers have the same share", on = "group", timeout = 120,
-    run = function()
-        local first = group.nodes[1]
-        local token = tostring((1 << 53) + random(1 << 53))
-        local advice = { "compare what is mounted as %s on %s", { group.share }, { format_node_names(group.nodes) } }
-        local written = cross_platform.run(first, 20, PUT, WIN_PUT, group.share, token)
-        if not written.ok then
-            return nil, ("%s can't write to the share: %s"):format(first.name, remote.format_error(written)), advice
-        end
-        local ok, detail = check_token_visible(first, token)
-        local removed = cross_platform.run(first, 20, DROP, WIN_DROP, group.share, token)
-        if not removed.ok then
-            detail = ("%s; can't remove .baton-token-%s: %s"):format(detail, token, remote.format_error(removed))
-        end
-        if ok then
-            return true, detail
-        end
-        return ok, detail, advice
-    end,
-}
 
 -- Only the file server knows whether it grants delegations, so this check advises and never fails.
 local delegations = {
@@ -804,7 +740,8 @@ function preflight.make_checks(spec, tools)
             list[#list + 1] = check(delegations)
         end
         if #group.nodes > 1 then
-            list[#list + 1] = check(same_share)
+            list[#list + 1] = check { name = "share-same", title = "all servers have the same share", on = "group",
+                timeout = 120, run = function() return check_same_data(tools.list) end }
         end
     end
     list[#list + 1] = check(make_probes_check(tools.list))

@@ -193,7 +193,9 @@ local function add_required_probe(list, name, p, set)
     if p.warn_only then
         error(("the requirement %s has warn_only: move it to `probes`"):format(name), 0)
     end
-    list.has_share = list.has_share or p.kind == "share"
+    if p.kind == "share" then
+        table.insert(list.shares, name)
+    end
     set_probe_defaults(p, set)
     if p.port and not p.host then -- The port belongs to a service that Baton does not manage.
         list.other_ports[p.port] = true

@@ -113,7 +113,7 @@ local function find_recovery_end(list, name)
     if not ends or ends <= now() then
         return nil
     end
-    local may_be_storage = list.has_share and not list.services[name]
+    local may_be_storage = list.shares[1] and not list.services[name]
     if may_be_storage or list:has_data_writer() then
         return math.min(ends, now() + RECOVERY)
     end
@@ -145,7 +145,7 @@ function futility.find_outage(list, names)
             recovery = math.max(recovery, left)
         end
     end
-    local has_data = list.has_share or list:has_data_writer()
+    local has_data = list.shares[1] or list:has_data_writer()
     if recovery > 0 and has_data then
         list.host.report_recovery(recovery)
     end

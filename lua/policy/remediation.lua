@@ -27,7 +27,8 @@ function remediation.restore_addresses(spec)
     return describe("restore_addresses", spec, "attempts, within, only_if")
 end
 
---- Mounts a required share again on any Linux node on which it is not mounted. The share must be in /etc/fstab.
+--- Mounts a required share on any Linux node on which it is not mounted, or stale. The share must be in /etc/fstab. A
+--- service that has started without the share is stopped first.
 ---@param spec? { only_if?: Guard }
 ---@return Remediation
 function remediation.mount_shares(spec)

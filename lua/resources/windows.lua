@@ -252,7 +252,12 @@ try {
         $stream.Dispose()
     }
 } catch {
-    if ($_.Exception.GetBaseException().HResult -ne -2147024784) { throw }  # ERROR_DISK_FULL
+    $cause = $_.Exception.GetBaseException()
+    if ($cause -is [UnauthorizedAccessException] -and [IO.Directory]::Exists($args[0])) {
+        $cause.Message
+        exit 30
+    }
+    if ($cause.HResult -ne -2147024784) { throw }  # ERROR_DISK_FULL
     'there is not enough space'
     exit 28
 }]]

@@ -7,6 +7,7 @@ local autostart    = require "autostart"
 local node_hooks   = require "node_hooks"
 local permit       = require "permit"
 local resource     = require "resource"
+local same_data    = require "same_data"
 local shutdown     = require "shutdown"
 local watcher_base = require "watcher_base"
 
@@ -120,6 +121,7 @@ function housekeeping.run(list, node)
     if is_quiet and not list.host.operation_on(node) then
         track_autostart(list, node)
         read_shutdown_notes(list, node)
+        same_data.track(list, node, status.boot)
     end
 end
 

@@ -26,6 +26,7 @@ local NODE_LINE_EVERY = 60 -- seconds between two checks of Baton's files, if a 
 ---@field shutdown boolean?  the node has stopped all resources for its shutdown
 ---@field listener string?   a process on a resource's port that Baton can't account for
 ---@field has_share boolean
+---@field has_other_data boolean  see same_data.lua
 ---@field unproven_probes string[]  the probes that only warn, because they have never passed
 ---@field report table?      the node's own status line; see status_request.lua
 ---@field shows_watcher boolean  `report` covers the self-fencing watcher
@@ -285,6 +286,7 @@ local function build_report(list, node, statuses, old, periodic, began)
     report.detail = describe(list, report)
     report.age = find_cache_age(list, statuses)
     report.has_share = #list:shares_written_by(node) > 0
+    report.has_other_data = record.unseen_tokens[node.name] ~= nil
     report.unproven_probes = list_unproven_probes(list)
     return report
 end
@@ -301,7 +303,8 @@ function node_report.fetch(list, node, periodic)
     local old = record.old[node]
     local statuses, why = run_checker(list, node, old, periodic, began)
     local last = kept[node]
-    if last and last.statuses == statuses then
+    local has_other_data = record.unseen_tokens[node.name] ~= nil
+    if last and last.statuses == statuses and last.report.has_other_data == has_other_data then
         last.report.began = began
         return last.report
     end

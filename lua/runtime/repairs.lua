@@ -8,15 +8,13 @@ local remote          = require "remote"
 local resource        = require "resource"
 local resource_steps  = require "resource_steps"
 local service_repairs = require "service_repairs"
+local share_mount     = require "share_mount"
 local tables          = require "tables"
 
 local repairs = {}
 
-local MOUNT = script_file "resource/mount.sh"
-
 local PROOF_WAIT  = 12 -- seconds until the status checks have seen an added resource work
 local LAST_RESORT = 60 -- seconds after a failover was due; by then it is not going to come
-local NOT_MOUNTED = 2 -- the value of probe.share if the share is not mounted
 
 -- Describes the probes that a failed resource still fails, or returns nil.
 local function explain_failed_probes(list, node, i)
@@ -105,6 +103,12 @@ end
 
 -- A resource that has failed before may crash again in a moment, so its start counts only once it has worked. Waits.
 local function start_added(list, i, node, seconds)
+    for _, name in ipairs(list.shares) do -- The engine looks at the storage only for its own starts.
+        local has_share, why = list.host.run_probe(list.probes[name], node)
+        if not has_share then
+            return has_share, why
+        end
+    end
     local record = list:get_start_record()
     local done, why = resource_steps.start(list, i, node, seconds)
     local ends = now() + PROOF_WAIT
@@ -143,23 +147,6 @@ local function make_added_start(list)
     return {
         on = "active", attempts = 3, within = math.max(60, 3 * (seconds + PROOF_WAIT)), when = is_due,
         run = action { name = "start added resources", deadline = seconds + PROOF_WAIT, run = run },
-    }
-end
-
--- Returns a remediation that mounts a share again on any node on which its probe finds it unmounted.
-local function make_mount(name, path)
-    local function is_due(node)
-        local observed = node[name]
-        local is_unmounted = observed.failed and observed.last ~= "ok" and observed.value == NOT_MOUNTED
-        return is_unmounted and node.silent == false, observed.detail
-    end
-    local function run(node)
-        local request = { command = remote.shell(MOUNT, path), summary = "mount " .. path, timeout = 20 }
-        return remote.to_outcome(node:exec(request), request.summary)
-    end
-    return {
-        on = "any", attempts = 1, within = 30, requirement = true, when = is_due,
-        run = action { name = "mount " .. name, effect = "share.mount", deadline = 25, run = run },
     }
 end
 
@@ -205,10 +192,9 @@ function BUILTIN.restore_addresses(list, spec, items)
 end
 
 function BUILTIN.mount_shares(list, _, items)
-    for _, name in ipairs(list.shared_requirements) do
-        local p = list.probes[name]
-        if p.kind == "share" and p.mounted ~= false and not remote.on_windows() then
-            table.insert(items, make_mount(name, p.path or group.share))
+    for _, name in ipairs(list.shares) do
+        if list.probes[name].mounted ~= false and not remote.on_windows() then
+            table.insert(items, share_mount.make_repair(list, name))
         end
     end
 end

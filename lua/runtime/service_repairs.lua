@@ -109,6 +109,31 @@ local function restart_all(list, node)
     return true
 end
 
+--- Stops the required services that run on the node, calls `run`, and starts them again. Waits.
+---@param list ResourceList
+---@param node Node
+---@param run fun(): boolean?, string?  is not called after a failed stop
+---@return boolean? done  the results of `run`
+---@return string? why
+function service_repairs.run_while_stopped(list, node, run)
+    local stopped, done, why = {}, true, nil
+    for i = #list + 1, #list.judged do
+        local r = list.judged[i].original
+        local is_login = r.unit and r.unit:find "^sshd?%f[%W]"
+        if done and r.stop and not is_login and list:get_state(node, i) == "running" then
+            table.insert(stopped, i)
+            done, why = resource.stop(r, node)
+        end
+    end
+    if done then
+        done, why = run()
+    end
+    for _, i in ipairs(stopped) do
+        start_service(list, i, node) -- After a failure, the service's own repair takes over.
+    end
+    return done, why
+end
+
 local function get_deadline(list)
     return list.judged[#list + 1].restart_deadline
 end

@@ -39,6 +39,7 @@ local NOT_HASHED = tables.to_set { "every", "quiet_every", "fall", "rise", "on",
 ---@field share_boots table<string, string>  by node name: the last boot ID with which the node had access to the share
 ---@field only_copy table<string, string>  by replicated disk: the node that has written while the other was
 ---   disconnected
+---@field unseen_tokens table<string, string>  by node name: the test file of same_data.lua that the node does not see
 local Record = {}
 Record.__index = Record
 
@@ -229,6 +230,7 @@ function Record:restore(saved)
     local is_unchanged = serial.equal(saved.today, self.today, {})
     for _, node in ipairs(group.nodes) do
         self.power[node.name] = saved.power[node.name]
+        self.unseen_tokens[node.name] = saved.unseen_tokens and saved.unseen_tokens[node.name]
         self.share_boots[node.name] = saved.share_boots[node.name]
         local lease = saved.leases[node.name]
         if lease and not self.list.self_fence then
@@ -250,7 +252,7 @@ end
 function start_record.open(list, host)
     local self = setmetatable({ list = list, host = host, today = snapshot_resources(list), old = {},
         passed = {}, recovery_ends = {}, outages = {}, leases = {}, power = {},
-        share_boots = {}, only_copy = {}, new = {} }, Record)
+        share_boots = {}, only_copy = {}, new = {}, unseen_tokens = {} }, Record)
     local text = host.read_start_record()
     if text then
         self:restore(decode_record(text))
@@ -271,7 +273,7 @@ function Record:save()
     self.host.write_start_record(to_base64(serial.encode {
         version = VERSION, today = self.today, nodes = nodes, passed = self.passed, outages = self.outages,
         leases = self.leases, power = self.power, share_boots = self.share_boots, only_copy = self.only_copy,
-        new = self.new, signing_key = signing.get_key() }))
+        new = self.new, unseen_tokens = self.unseen_tokens, signing_key = signing.get_key() }))
 end
 
 --- Waits until the policy's persistent state is durable in the journal, which it usually is already.
@@ -356,6 +358,16 @@ end
 function Record:set_boot_id(node, boot)
     if boot and boot ~= self.share_boots[node.name] then
         self.share_boots[node.name] = boot
+        self:save()
+    end
+end
+
+--- Stores that a node has other data on its share than the active node.
+---@param node Node
+---@param token? string  the test file that shows it; nil: the node has the same data
+function Record:set_unseen_token(node, token)
+    if token ~= self.unseen_tokens[node.name] then
+        self.unseen_tokens[node.name] = token
         self:save()
     end
 end

@@ -34,8 +34,9 @@ local function append_checks(lines, resources)
             append_call(lines, "check_drbd", r.name)
         end
     end
-    if group.share and not tables.find(resources, function(r) return r.disk end) then
-        append_call(lines, "check_share", group.share)
+    for _, name in ipairs(resources.shares) do
+        local p = resources.probes[name]
+        append_call(lines, "check_share", p.path or group.share, p.mounted == false and "no" or "yes")
     end
 end
 
@@ -62,7 +63,7 @@ local function append_start(lines, variables, i, r)
 end
 
 --- Formats the script, which checks all that it can before it takes the permit.
----@param resources Resource[]  in start order
+---@param resources ResourceList
 ---@return string
 function rescue.format_script(resources)
     local lines = { "group=" .. remote.quote(group.name), "neighbours=" .. remote.quote(NEIGHBOURS), RUN, "warn" }

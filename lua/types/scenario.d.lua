@@ -503,6 +503,11 @@ function lose_share(node) end
 ---@return ScenarioAction
 function read_only_share(node) end
 
+--- Mounts a volume with other data as the share of `node` (default: all nodes).
+---@param node? string
+---@return ScenarioAction
+function replace_share(node) end
+
 --- Makes the share available and writable again on `node` (default: all nodes).
 ---@param node? string
 ---@return ScenarioAction

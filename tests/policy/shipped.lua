@@ -14,7 +14,7 @@ local function load_policy(file, options)
     host.node "server01"
     host.node "server02"
     local spec, list = host.load("policies/" .. file)
-    local record = { old = {}, recovery_ends = {}, inherited = {}, new = {} }
+    local record = { old = {}, recovery_ends = {}, inherited = {}, new = {}, unseen_tokens = {} }
     function record:set_recovery_end(name, ends) self.recovery_ends[name] = ends end
     function record.is_dispensable() return false end
     list.get_start_record, list.has_ever_passed = function() return record end, function() return true end

@@ -419,6 +419,9 @@ void readiness_loop_hurry(struct controller *c);
 void readiness_loop_stop(struct controller *c);
 /* Returns true, with the reason, if `node` fails a check that the owner does not fail. */
 bool readiness_loop_find_failure(const struct controller *c, int node, char why[GROUP_TEXT_MAX]);
+/* Describes, by node, a check that fails there and not on the owner; "" if there is none. A result
+ * from before the node's recovery is left out. */
+void readiness_loop_list_findings(const struct controller *c, char finding[][GROUP_TEXT_MAX]);
 /* Returns true until each check has run once. */
 bool readiness_loop_is_starting(const struct controller *c);
 void readiness_loop_handle_record(struct controller *c, const struct group_record *record);

@@ -134,7 +134,10 @@ struct group_event {
             int node;
             bool force; /* move to a node that is not healthy */
             const char *by, *reason;
-            int64_t until_wall_ms;   /* MAINTENANCE: wall time of the automatic end; 0: none */
+            int64_t until_wall_ms; /* MAINTENANCE: wall time of the automatic end; 0: none */
+            /* by node: a readiness check that it fails and the owner does not, or ""; may be NULL
+             */
+            char (*finding)[GROUP_TEXT_MAX];
             bool has_pending_change; /* RESTART: the owner runs an earlier configuration */
         } operator;
         struct {

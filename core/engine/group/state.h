@@ -61,8 +61,9 @@ struct group_status {
     char boot[GROUP_NAME_MAX]; /* boot ID, which changes with each reboot; "": unknown */
     /* The node is shutting down, and has stopped all resources and synced the shares by itself. */
     bool stopped_at_shutdown;
-    bool has_share; /* the resources write to a share, which must be synced after a stop */
-    int64_t age_ms; /* age of the oldest result that the node has cached; 0: none is cached */
+    bool has_other_data; /* the node's share is known not to be that of the last active node */
+    bool has_share;      /* the resources write to a share, which must be synced after a stop */
+    int64_t age_ms;      /* age of the oldest result that the node has cached; 0: none is cached */
     char listener[GROUP_TEXT_MAX / 2]; /* foreign process on a resource's port; "": none */
     uint32_t unproven_probes; /* bit set of probes that only warn, as they have never passed */
     struct group_resource_status resource[GROUP_RESOURCES_MAX]; /* group_count_judged entries */
@@ -138,6 +139,7 @@ struct group_node_status {
     bool is_current;           /* the last status check was answered, and still counts */
     enum group_answer running; /* YES: an exclusive resource is not stopped; UNSURE: no status */
     bool whole;                /* all resources are running, as far as is known */
+    bool has_other_data;       /* as in struct group_status */
     bool has_share;            /* the node writes to a share that a stop must sync */
     bool shutting_down;        /* the node has stopped all resources for its shutdown */
     bool only_listened;        /* the node is a standby that only a listener has made suspect */
@@ -292,17 +294,26 @@ struct group_recheck {
 };
 
 /* The steps that execute one row of the decision table. A group runs one operation at a time. */
+/* An operation's check of the storage on which the service is to start (storage.c). */
+struct group_storage_check {
+    int node;
+    uint32_t awaited, failed; /* bit sets of probes */
+    int64_t ended_ms;         /* 0: no check has ended */
+};
+
 struct group_operation {
     const struct decision_row *row; /* NULL: no operation is in progress */
     int node;
     int64_t epoch, began_ms; /* epoch and time at which the operation began */
     int64_t start_ms;        /* timeout of each resource start in a repair; 0: none */
     bool was_whole;          /* all resources were running when the operation began */
+    bool had_failure;        /* a resource had failed by then */
     uint32_t failed_probes;  /* bit set of the probes that had failed by then */
     int count, cursor;
     struct {
         uint8_t kind, node, action;
     } list[GROUP_STEPS_MAX];
+    struct group_storage_check storage;
     struct group_recheck recheck;
     struct group_step_state step; /* state of the current step, list[cursor] */
     char error[GROUP_TEXT_MAX];   /* error of the stop that ended the operation; "": none */

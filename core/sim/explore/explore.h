@@ -83,7 +83,7 @@ enum explore_failure_kind {
     EXPLORE_FAILED_MOVE,
     /* the group waits for an operator even without a fault, so the search would test nothing */
     EXPLORE_BLOCKED,
-    EXPLORE_HARM,   /* Baton stopped or fenced a service without a reason */
+    EXPLORE_HARM,   /* a stop or fence without a reason, or a start without the data */
     EXPLORE_UNTRUE, /* the headline, a message or the history did not match the client */
 };
 

@@ -275,6 +275,26 @@ static void add_absence(struct story *s)
     add_period(s, sim_max_ms(at_ms, FIRST_MS), draw_ms(s, LASTING_MS, HOUR_MS), &crash);
 }
 
+/* All nodes and the file server lose power, perhaps with the controller, and return in any order.
+ */
+static void add_power_cut(struct story *s)
+{
+    struct scenario_action loss = make_fault(SIM_LOSE_SHARE, SIM_NOWHERE), kill;
+    int64_t at_ms = draw_beginning(s);
+
+    s->episode++;
+    add_period(s, at_ms, draw_ms(s, BRIEF_MS, LASTING_MS), &loss);
+    for (int i = 0; i < s->n_nodes; i++) {
+        struct scenario_action crash = make_fault(SIM_CRASH, SIM_NODE + i);
+
+        add_period(s, at_ms, draw_ms(s, BRIEF_MS, LASTING_MS), &crash);
+    }
+    if (draw(s, 2) == 0) {
+        fault_list_init_action(&kill, SCENARIO_KILL)->restart_ms = draw_ms(s, BRIEF_MS, LASTING_MS);
+        add_step(s, at_ms, &kill);
+    }
+}
+
 void story_generate(
     const struct fault_list *fault_list, const struct site *site, uint64_t seed,
     struct sequence *sequence)
@@ -297,5 +317,8 @@ void story_generate(
     }
     if (seed % 4 == 2 && sequence->n > 0) {
         add_absence(&s);
+    }
+    if (seed % 4 == 1 && site->share != NULL) {
+        add_power_cut(&s);
     }
 }

@@ -35,6 +35,8 @@ struct promise_node {
     struct period candidate; /* the service can be had there */
     struct period idle;      /* the controller can see that nothing runs there */
     struct period lost;      /* it is silent, or lacks the share */
+    struct period bare;      /* it does not have the share's data */
+    struct period foreign;   /* it has the share's data, but not those of the owner */
     struct period failing;   /* it has the service, which is visibly down */
     struct period unfit;     /* a probe of its disk, gateway or link fails */
     struct period isolated;  /* it is frozen, or has neither the controller nor the share */
@@ -45,6 +47,8 @@ struct promise_node {
     bool is_spared;          /* it has been clear during its maintenance */
     bool was_incomplete;     /* when Baton could last log in, a resource was down or starting */
     bool is_rescued, has_hung_watcher;
+    bool was_unmounted, had_other_volume; /* at the last observation */
+    bool is_known_foreign;                /* it has been `foreign` for long enough to be noticed */
     bool is_unrepaired;      /* Baton's last start there has not made the service work */
     bool had_two_faults;     /* a probe of the policy was failing too, or the owner has shut down */
     uint32_t uncured_probes; /* the probes that showed that, if the status did not */
@@ -154,6 +158,8 @@ void cost_update(struct promise *p, enum promise_cause wait);
 enum promise_cause never_none_check(struct promise *p);
 void never_none_check_pool(struct promise *p);
 void never_none_check_move(struct promise *p, const struct promise_move *move);
+void data_update(struct promise *p);
+void data_check_step(struct promise *p, const struct promise_step *step);
 void no_harm_check_move(struct promise *p, const struct promise_move *move);
 void no_harm_check_step(struct promise *p, const struct promise_step *step);
 void no_harm_check_reset(struct promise *p, int node);

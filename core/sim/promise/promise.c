@@ -15,6 +15,7 @@ void promise_break(struct promise *p, enum promise_kind kind, const char *clause
 {
     static const char *const verdicts[] = {
         [PROMISE_NEVER_NONE] = "\"never none\" is broken",
+        [PROMISE_DATA] = "\"never without its data\" is broken",
         [PROMISE_NO_HARM] = "\"no harm\" is broken",
         [PROMISE_TRUTH] = "Baton does not report the truth",
     };
@@ -528,6 +529,7 @@ void promise_observe(struct promise *p, const struct promise_status *status)
         update_attempts(p, i);
     }
     takeover_update(p);
+    data_update(p);
     if (!status->has_controller) {
         never_none_check_pool(p);
         cost_update(p, PROMISE_CAUSES);
@@ -546,6 +548,7 @@ void promise_observe(struct promise *p, const struct promise_status *status)
         end_step(p, &before.step);
     }
     if (status->step.id != 0 && status->step.id != before.step.id) {
+        data_check_step(p, &status->step);
         no_harm_check_step(p, &status->step);
     }
     cost_update(p, never_none_check(p));

@@ -1,5 +1,6 @@
-/* Checks a simulated run against the promises of baton-promises(7): "never none", "no harm", and
- * that Baton reports the truth. "Never two" is an invariant of the world (world/exclusion.c).
+/* Checks a simulated run against the promises of baton-promises(7): "never without its data",
+ * "never none", "no harm", and that Baton reports the truth. "Never two" is an invariant of the
+ * world (world/exclusion.c).
  *
  * A check reads the simulated world, the configuration, the results of probes, and what Baton does
  * and shows. It has no access to the engine, and so can't share a wrong belief. It applies while a
@@ -18,6 +19,7 @@
 
 enum promise_kind {
     PROMISE_NEVER_NONE = 0,
+    PROMISE_DATA,
     PROMISE_NO_HARM,
     PROMISE_TRUTH,
 };

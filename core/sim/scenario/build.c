@@ -149,6 +149,7 @@ void build_declare_resources(struct run *run, const struct policy *policy)
 
     for (i = 0; (effect = policy_effect_name(policy, i)) != NULL; i++) {
         sim_declare_command(run->sim, effect);
+        run->sim->mounts_share |= strcmp(effect, "share.mount") == 0;
     }
     for (i = 0; i < table->rules.n_fences; i++) {
         run->sim->models_arp |= strcmp(table->rules.fence[i].name, SIM_LEVEL_ARP) == 0 ||

@@ -149,7 +149,7 @@ static bool seems_to_run(const struct sim *sim, const struct sim_resource *r)
 static void assess_state(const struct sim *sim, int node, int index, struct ability *a)
 {
     const struct sim_resource *r = &sim->node[node].resource[index];
-    bool moves = model_is_resource_movable(sim, r->name);
+    bool moves = sim_is_resource_movable(sim, r->name);
     bool is_service = sim_is_service_resource(r->name);
     bool is_locked = sim->node[node].packages_locked || sim->now_ms < sim->node[node].upgrade_ms;
     bool is_excused = moves && is_worked_on(sim, node, r);

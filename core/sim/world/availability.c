@@ -26,7 +26,7 @@ static bool has_required_resources(const struct sim *sim, int node)
             address = address || resource->up;
         }
         if (!sim_is_service_resource(resource->name) &&
-            model_is_resource_movable(sim, resource->name)) {
+            sim_is_resource_movable(sim, resource->name)) {
             others = true;
             other_up = other_up || resource->up;
         }
@@ -113,8 +113,7 @@ static bool can_answer_client(const struct sim *sim, int node)
             return false;
         }
     }
-    if (sim->needs_share &&
-        (at->share == SIM_SHARE_GONE || !model_is_link_up(sim, SIM_NODE + node, SIM_SHARE))) {
+    if (sim->needs_share && (at->unmounted || !sim_reaches_share(sim, node))) {
         return false;
     }
     return !at->disk_hangs && !at->disk_full && !at->lacks_carrier &&
@@ -218,7 +217,7 @@ static bool is_hidden_start(const struct sim *sim, int node)
     for (int i = 0; i < sim->node[node].n_resources; i++) {
         const struct sim_resource *r = &sim->node[node].resource[i];
 
-        if (r->up && model_is_resource_movable(sim, r->name) && r->manual != SIM_MANUAL_UNSEEN) {
+        if (r->up && sim_is_resource_movable(sim, r->name) && r->manual != SIM_MANUAL_UNSEEN) {
             return false;
         }
     }

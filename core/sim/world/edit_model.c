@@ -69,7 +69,7 @@ void sim_reload_resources(struct sim *sim, const struct sim_declaration *declara
         for (int j = 0; j < inside->n_declarations; j++) {
             kept[j] = kept[j] || strcmp(inside->declaration[j].name, name) == 0;
         }
-        if (!model_is_resource_movable(sim, name) && inside->n_moves < SIM_MOVES_MAX) {
+        if (!sim_is_resource_movable(sim, name) && inside->n_moves < SIM_MOVES_MAX) {
             memcpy(inside->moves[inside->n_moves++], name, sizeof name);
             sim_declare_resource(sim, name, declaration[i].port, declaration[i].exclusive);
         }

@@ -47,7 +47,7 @@ static bool find_activity(const struct sim *sim, int node, int64_t sent_ms, char
     for (int i = 0; i < at->n_resources; i++) {
         const struct sim_resource *resource = &at->resource[i];
 
-        if (sim_is_resource_stopped(resource) || !model_is_resource_movable(sim, resource->name) ||
+        if (sim_is_resource_stopped(resource) || !sim_is_resource_movable(sim, resource->name) ||
             !model_is_resource_exclusive(sim, resource->name) ||
             (at->arp_reply_lost && sim_is_address_resource(resource->name))) {
             continue;
@@ -66,7 +66,7 @@ void exclusion_check_start(struct sim *sim, int node, const char *resource, int6
 {
     char conflict[SIM_NAME_MAX * 3];
 
-    if (!model_is_resource_movable(sim, resource)) {
+    if (!sim_is_resource_movable(sim, resource)) {
         return;
     }
     sim->node[node].excused = sim->node[node].arp_reply_lost = false;

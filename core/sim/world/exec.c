@@ -124,7 +124,7 @@ static bool apply_verb(
         }
         return true;
     }
-    if (sim_is_service_resource(resource->name) && model_is_resource_movable(sim, resource->name)) {
+    if (sim_is_service_resource(resource->name) && sim_is_resource_movable(sim, resource->name)) {
         sim->node[event->node].has_permit = !sim_is_stop_verb(verb);
     }
     if (sim_is_stop_verb(verb)) {
@@ -321,6 +321,14 @@ static void apply_effect(struct sim *sim, struct event *event)
         sim->node[event->node].has_permit = strcmp(verb, "revoke") != 0;
         return;
     }
+    if (strcmp(event->payload->action, "share.mount") == 0) {
+        event->applied = sim_reaches_share(sim, event->node);
+        event->end = event->applied ? event->end : END_FAILS;
+        event->code = !event->applied;
+        sim->node[event->node].unmounted &= !event->applied;
+        availability_refresh(sim, SERVE_BY_COMMAND);
+        return;
+    }
     if (strcmp(event->payload->action, "share.sync") == 0) {
         event->applied = lifecycle_flush_writes(sim, event->node);
         event->end = event->applied ? event->end : END_TIMEOUT;
@@ -494,6 +502,38 @@ static bool query_facts(
     return true;
 }
 
+/* Answers the share probe, with the exit codes of probe/share.sh, and the queries with which
+ * same_data.lua writes a test file ("mark") and looks for it ("marked"). */
+static void query_share(struct sim *sim, struct event *event, const char *verb)
+{
+    static const int codes[] = {
+        [SIM_SHARE_OK] = 1,
+        [SIM_SHARE_READ_ONLY] = 30,
+        [SIM_SHARE_FULL] = 28,
+        [SIM_SHARE_OTHER] = 1};
+    const struct sim_node *at = &sim->node[event->node];
+    bool is_other = at->share == SIM_SHARE_OTHER;
+
+    event->code = 0;
+    if (strcmp(verb, "inspect") == 0) {
+        return;
+    }
+    if (at->unmounted) {
+        sim_response_set_result(event, END_FAIL_TEXT, "the share is not mounted");
+        event->code = 2;
+    } else if (!model_is_share_usable(sim, event->node)) {
+        event->end = END_NO;
+        event->code = sim_reaches_share(sim, event->node) ? codes[at->share] : 1;
+    } else if (strcmp(verb, "marked") == 0 && is_other != sim->marks_other) {
+        event->end = END_NO;
+        event->code = 3;
+    } else if (strcmp(verb, "mark") == 0) {
+        sim->marks_other = is_other;
+    } else if (is_other) {
+        sim_response_set_result(event, END_OK_TEXT, "another volume is mounted");
+    }
+}
+
 static void evaluate_query(struct sim *sim, struct event *event)
 {
     static const char *const reversed[] = {"stopped", "down", "gone", "free", NULL};
@@ -522,8 +562,8 @@ static void evaluate_query(struct sim *sim, struct event *event)
         yes = ping_gateway(sim, event);
         event->code = 1;
     } else if (event->node != GROUP_NOBODY && strcmp(resource, "share") == 0) {
-        yes = model_is_share_usable(sim, event->node);
-        event->code = sim->node[event->node].share == SIM_SHARE_FULL ? 28 : 1;
+        query_share(sim, event, verb);
+        return;
     } else if (
         event->node != GROUP_NOBODY && strcmp(resource, "disk") == 0 && strcmp(verb, "ok") == 0) {
         yes = !sim->node[event->node].disk_full;

@@ -261,8 +261,6 @@ struct sim_inside {
 
 /* Returns the index of the floating address given by the first `len` bytes of `ip`, or -1. */
 int model_find_address(const struct sim *sim, const char *ip, size_t len);
-/* True if the resource moves with the group, and so runs only on the active node. */
-bool model_is_resource_movable(const struct sim *sim, const char *resource);
 bool model_is_resource_exclusive(const struct sim *sim, const char *resource);
 /* True if `name` matches the resource; "service" and "address" match all of their kind. */
 bool model_resource_matches(const char *name, const char *resource);

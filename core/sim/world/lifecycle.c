@@ -132,7 +132,7 @@ static void restart_by_hand(struct sim *sim, int node, struct sim_resource *reso
     int version = resource->version;
     int64_t job_ms = (resource->up ? resource->stop_ms : 0) + resource->start_ms;
 
-    if ((!sim->node[node].has_permit && model_is_resource_movable(sim, resource->name)) ||
+    if ((!sim->node[node].has_permit && sim_is_resource_movable(sim, resource->name)) ||
         sim->node[node].shuts_down || resource->outside || resource->orphaned) {
         return;
     }
@@ -225,7 +225,7 @@ static void advance_shutdown(struct sim *sim, int node)
     for (int i = 0; i < at->n_resources; i++) {
         struct sim_resource *resource = &at->resource[i];
 
-        if (model_is_resource_movable(sim, resource->name)) {
+        if (sim_is_resource_movable(sim, resource->name)) {
             lifecycle_stop_resource(sim, node, resource, false);
             if (resource->job == SIM_JOB_STOPPING) {
                 return;
@@ -272,8 +272,7 @@ static bool has_timed_job(const struct sim_resource *resource)
 static bool writes_to_share(const struct sim *sim, const struct sim_resource *resource)
 {
     return !sim_is_resource_stopped(resource) && resource->job != SIM_JOB_QUEUED &&
-           sim_is_service_resource(resource->name) &&
-           model_is_resource_movable(sim, resource->name);
+           sim_is_service_resource(resource->name) && sim_is_resource_movable(sim, resource->name);
 }
 
 void lifecycle_update(struct sim *sim)

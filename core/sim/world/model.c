@@ -160,7 +160,7 @@ struct sim_resource *sim_node_ensure_resource(struct sim_node *node, const char 
     return resource;
 }
 
-bool model_is_resource_movable(const struct sim *sim, const char *resource)
+bool sim_is_resource_movable(const struct sim *sim, const char *resource)
 {
     int i;
 
@@ -213,8 +213,7 @@ struct sim_resource *model_ensure_resource(struct sim *sim, int node, const char
     resource = sim_node_ensure_resource(at, name);
     if (resource != NULL) {
         /* A new resource is up if it runs on every node, or if this node serves since the start. */
-        resource->up =
-            at->on && (sim->inside->starts[node] || !model_is_resource_movable(sim, name));
+        resource->up = at->on && (sim->inside->starts[node] || !sim_is_resource_movable(sim, name));
     }
     return resource;
 }
@@ -224,7 +223,7 @@ void sim_add_movable_resource(struct sim *sim, const char *resource)
     struct sim_inside *inside = sim->inside;
     int i;
 
-    if (!model_is_resource_movable(sim, resource) && inside->n_moves < SIM_MOVES_MAX) {
+    if (!sim_is_resource_movable(sim, resource) && inside->n_moves < SIM_MOVES_MAX) {
         snprintf(inside->moves[inside->n_moves++], SIM_NAME_MAX, "%s", resource);
     }
     for (i = 0; i < sim->n_nodes; i++) {
@@ -252,7 +251,7 @@ void sim_set_initially_active(struct sim *sim, int node)
     }
     for (i = 0; i < at->n_resources; i++) {
         at->resource[i].up =
-            at->resource[i].up || model_is_resource_movable(sim, at->resource[i].name);
+            at->resource[i].up || sim_is_resource_movable(sim, at->resource[i].name);
     }
     availability_refresh(sim, SERVE_BY_START);
 }
@@ -377,13 +376,14 @@ void model_boot_node(struct sim *sim, int node)
     at->on = true;
     at->hung = at->reboots = false;
     at->boots++;
+    at->unmounted = sim->mounts_share && !sim_reaches_share(sim, node);
     at->lacks_files = at->system != SIM_WINDOWS;
     for (i = 0; i < at->n_resources; i++) {
         struct sim_resource *resource = &at->resource[i];
 
         model_set_resource_state(
             sim, node, resource,
-            !model_is_resource_movable(sim, resource->name) && !resource->keeps_down &&
+            !sim_is_resource_movable(sim, resource->name) && !resource->keeps_down &&
                 !resource->uninstalled);
     }
 }
@@ -422,6 +422,14 @@ void model_restore_machine(struct sim *sim, int node)
     memset(&at->old, 0, sizeof at->old);
 }
 
+bool sim_reaches_share(const struct sim *sim, int node)
+{
+    const struct sim_node *at = &sim->node[node];
+
+    return at->share != SIM_SHARE_GONE && !at->share_cut &&
+           model_is_link_up(sim, SIM_NODE + node, SIM_SHARE);
+}
+
 bool model_is_share_usable(const struct sim *sim, int node)
 {
     const struct sim_node *at = &sim->node[node];
@@ -432,8 +440,8 @@ bool model_is_share_usable(const struct sim *sim, int node)
             return false;
         }
     }
-    return at->share == SIM_SHARE_OK && !at->share_cut &&
-           model_is_link_up(sim, SIM_NODE + node, SIM_SHARE);
+    return (at->share == SIM_SHARE_OK || at->share == SIM_SHARE_OTHER) && !at->unmounted &&
+           sim_reaches_share(sim, node);
 }
 
 int64_t model_wall_ms(const struct sim *sim, int node)

@@ -42,7 +42,7 @@ bool report_shows_jobs(const struct sim_resource *resource)
 bool report_shows_ending(const struct sim *sim, int node, const struct sim_resource *resource)
 {
     return resource->script != SIM_SCRIPT_UNIT || sim->node[node].has_permit ||
-           !model_is_resource_movable(sim, resource->name);
+           !sim_is_resource_movable(sim, resource->name);
 }
 
 /* Returns the job that the service manager shows. A person's restart is one job in the model: the

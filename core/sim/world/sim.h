@@ -145,6 +145,7 @@ enum sim_fault_kind {
     SIM_LOSE_SHARE, /* the share is unavailable on one node or, with SIM_NOWHERE, on all */
     SIM_READ_ONLY_SHARE,
     SIM_FILL_SHARE,
+    SIM_REPLACE_SHARE, /* another volume is mounted at the share's path */
     SIM_RESTORE_SHARE,
     SIM_JUMP_CLOCK,   /* the clock of a node or the controller jumps by `ms` */
     SIM_DRIFT_CLOCK,  /* the clock drifts by `value` parts per million from now on */
@@ -173,7 +174,7 @@ enum sim_fault_kind {
     SIM_RESTORE_STORE_LATE, /* etcd is back; leases that ran out meanwhile expire at once */
     SIM_ROLL_BACK_STORE,    /* etcd reverts to its state before ownership was last granted */
 };
-#define SIM_FAULTS          80
+#define SIM_FAULTS          81
 #define SIM_SLOW_SERVICE_MS 10000 /* typical delay if a name server is down */
 
 struct sim_fault {
@@ -321,7 +322,8 @@ enum sim_share {
     SIM_SHARE_OK = 0,
     SIM_SHARE_READ_ONLY,
     SIM_SHARE_FULL,
-    SIM_SHARE_GONE
+    SIM_SHARE_GONE,
+    SIM_SHARE_OTHER, /* works, but has other data */
 };
 
 enum sim_system {
@@ -370,6 +372,7 @@ struct sim_node {
     enum sim_role role;
     int noted_boot; /* 1 + the boot whose clean shutdown is noted on the share; 0: none */
     enum sim_share share;
+    bool unmounted; /* the node has booted without the share, and nothing has mounted it since */
     enum sim_system system;    /* operating system; programs for the other system fail */
     bool delays_writes, dirty; /* dirty: cached writes have not reached the share yet */
     bool share_cut;            /* the file server drops the node's packets, also after a reboot */
@@ -521,6 +524,8 @@ struct sim {
     bool veto;
     bool needs_share; /* a node without the share answers no client */
     bool has_share, has_replica;
+    bool mounts_share;    /* the share is a mount that can fail at boot, and the policy mounts it */
+    bool marks_other;     /* the last test file was written to the other volume */
     int64_t job_ended_ms; /* when a node last finished a systemd job or a shutdown */
     bool beyond_watcher;  /* a Windows node counts as fenced, but still runs resources */
     bool models_arp;      /* a fence relies on ARP, so the nodes' ARP replies are modelled */
@@ -646,6 +651,10 @@ bool sim_find_restarted(
     const struct sim *sim, const struct world_request *request, int node,
     char service[SIM_NAME_MAX]);
 bool sim_has_hung_service(const struct sim *sim, int node);
+/* True if the resource moves with the group, and so runs only on the active node. */
+bool sim_is_resource_movable(const struct sim *sim, const char *resource);
+/* Returns true if the file server answers the node, whether or not the share is mounted. */
+bool sim_reaches_share(const struct sim *sim, int node);
 /* True if the node really serves according to the model, whatever the daemons believe. */
 bool sim_is_node_serving(const struct sim *sim, int node);
 /* True if a command is in transit that its node would still execute, although no caller waits. */

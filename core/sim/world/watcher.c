@@ -97,7 +97,7 @@ static void stop_movable_resources(struct sim *sim, int node, bool kill)
     at->watcher.stopping = true;
     at->watcher.stop_ms = sim->now_ms + RETRY_MS;
     for (int i = 0; i < at->n_resources; i++) {
-        if (model_is_resource_movable(sim, at->resource[i].name)) {
+        if (sim_is_resource_movable(sim, at->resource[i].name)) {
             lifecycle_stop_resource(sim, node, &at->resource[i], kill);
         }
     }
@@ -151,7 +151,7 @@ bool watcher_may_disarm(const struct sim *sim, int node)
     const struct sim_node *at = &sim->node[node];
 
     for (int i = 0; i < at->n_resources; i++) {
-        if (model_is_resource_movable(sim, at->resource[i].name) &&
+        if (sim_is_resource_movable(sim, at->resource[i].name) &&
             !sim_is_resource_stopped(&at->resource[i])) {
             return false;
         }

@@ -1,8 +1,27 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2086,SC2016,SC2317  # follows linux/share_users.sh; $as is a list
 # For remote.shell_with_timeout. Checks that a new file can be written in $1, by the login or else by the service's
-# user. Exits with 28 if the share is full. With "yes" in $2, exits with 2 if $1 is not mounted.
+# user. Prints the mount, so that a new one shows. With "yes" in $2, exits with 2 if $1 is not mounted. Otherwise exits
+# with 28 if the share is full, with 30 if it can only be read, and with 116 if its mount is stale.
+report_error() { # ERROR
+    case $1 in
+    *Stale* | *'not connected')
+        printf '%s\n' "$share has a stale mount: ${1##*: }" >&2
+        exit 116
+        ;;
+    esac
+    printf '%s\n' "$share: ${1##*: }" >&2
+    case $1 in
+    *'No space left'* | *[Qq]'uota exceeded'*) exit 28 ;;
+    *'Read-only'* | *'Permission denied') ! stat -f -- "$share/." >/dev/null 2>&1 || exit 30 ;;
+    esac
+    exit 1
+}
+
+share=$1
 if [ "$2" != no ] && ! mountpoint -q -- "$1" >/dev/null 2>&1; then
+    error=$(stat -- "$1/." 2>&1 >/dev/null)
+    case $error in '' | *'No such file'*) ;; *) report_error "$error" ;; esac
     echo "$1 is not mounted" >&2
     exit 2
 fi
@@ -34,7 +53,11 @@ error=$(
     try_on_share "$1" write_file
     printf %s "$error"
 )
-[ -n "$error" ] || exit 0
-printf '%s\n' "$1: ${error##*: }" >&2
-case $error in *'No space left'* | *[Qq]'uota exceeded'*) exit 28 ;; esac
-exit 1
+[ -z "$error" ] || report_error "$error"
+exec awk -v path="${1%/}" '$5 == path {
+        mount = "mount " $1 " of "
+        root = $4 == "/" ? "" : "[" $4 "]"
+        sub(/.* - [^ ]* /, "")
+        mount = mount $1 root
+    }
+    END { if (mount) print mount }' /proc/self/mountinfo >&2

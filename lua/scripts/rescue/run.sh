@@ -46,11 +46,12 @@ check_drbd() {
         fail "DRBD $1 is not connected to a secondary, so this copy may be stale. Nothing was started. See baton-drbd(7)"
 }
 
-# check_share PATH
+# check_share PATH MOUNTED: with "yes", the path must be a mount point. A stale or hanging share fails too.
 check_share() {
-    if findmnt --fstab --mountpoint "$1" >/dev/null 2>&1 && ! mountpoint -q "$1"; then
-        fail "$1 is not mounted. Nothing was started. Mount it, and repeat this command"
+    if [ "$2" = yes ] && ! timeout 10 mountpoint -q "$1"; then
+        fail "$1 is not mounted, or does not answer. Nothing was started. Mount it, and repeat this command"
     fi
+    timeout 10 stat -f "$1/." >/dev/null || fail "$1 does not answer. Nothing was started. Repair it, and repeat this command"
 }
 
 # add_address CIDR INTERFACE LABEL

@@ -138,7 +138,8 @@ return scenario "common, and then without a login" {
     at(30, fail_probe("server01", "shop"), fail_probe("server02", "shop")),
     at(100, block_login "server02"),
     at(160, recover "server02"),
-    expect.serves("server02", { from = 60, to = 220 }),
+    expect.owner("server02", { from = 60, to = 220 }),
+    expect.moves { exactly = 1 },
     ends(220),
 }
 END

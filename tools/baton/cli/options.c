@@ -34,8 +34,8 @@ const struct option_row option_rows[] = {
     {"drill", "yes", FLAG(yes), "let --fence reset the active node without asking"},
     {"failover,failback,drill", "wait", FLAG(wait), "wait until it is done, and show each step"},
     {"failover", "force", FLAG(force),
-     "move even to an unhealthy node, and fence the active node\n"
-     "if the service can't be stopped there. Needs --reason"},
+     "move even to a node that is unhealthy or not ready, and fence\n"
+     "the active node if the service can't be stopped there. Needs --reason"},
     {"reload", "force", FLAG(force), "reload even if Baton would then miss some failures"},
     {"failover,failback,drill,resume,stop,start,restart", "reason", TEXT(reason, "TEXT"),
      "recorded in the history"},

@@ -371,8 +371,8 @@ static enum baton_err check_readiness(const struct controller *c, struct baton_e
         if (item->asked && item->outcome == GROUP_FAIL && !readiness_is_builtin(item)) {
             return baton_fail(
                 error, BATON_REFUSED,
-                "not ready for a move: %s%s%s: %s. See `baton preflight %s`; `baton failover` "
-                "moves anyway",
+                "not ready for a move: %s%s%s: %s. See `baton preflight %s`; `baton failover "
+                "--force` moves anyway",
                 item->node != GROUP_NOBODY ? group_node_name(c->group, item->node) : "",
                 item->node != GROUP_NOBODY ? ": " : "", item->title, item->detail, c->group->name);
         }

@@ -334,6 +334,10 @@ static enum baton_err submit_command(
     struct controller *c, struct group_event *event, int node, const char *by, const char *reason,
     struct baton_error *error)
 {
+    char finding[GROUP_NODES_MAX][GROUP_TEXT_MAX];
+
+    readiness_loop_list_findings(c, finding);
+    event->u.operator.finding = finding;
     event->u.operator.node = node;
     event->u.operator.by = by;
     event->u.operator.reason = reason;
@@ -346,8 +350,11 @@ enum baton_err controller_check_command(
     struct controller *controller, const struct group_event *command, struct baton_error *error)
 {
     struct group_event event = controller_make_event(controller, GROUP_EV_OPERATOR);
+    char finding[GROUP_NODES_MAX][GROUP_TEXT_MAX];
 
+    readiness_loop_list_findings(controller, finding);
     event.u = command->u;
+    event.u.operator.finding = finding;
     return confirm_result(
         controller, event.u.operator.command, group_check_command(controller->group, &event, error),
         error);

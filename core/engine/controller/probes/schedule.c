@@ -244,6 +244,23 @@ static void track_latency(struct schedule_slot *slot, const struct world_result 
     }
 }
 
+/* Copies the line in which a share's probe has named its mount. Returns false if there is none. */
+static bool read_mount(
+    const struct schedule_slot *slot, const struct world_result *result, char mount[GROUP_TEXT_MAX])
+{
+    const char *line = memmem(result->err, result->err_len, "mount ", strlen("mount "));
+
+    if (line == NULL ||
+        slot->controller->group->rules.probe[slot->probe].role != GROUP_ROLE_SHARE) {
+        return false;
+    }
+    snprintf(mount, GROUP_TEXT_MAX, "%.*s", (int)(result->err + result->err_len - line), line);
+    mount[strcspn(mount, "\n")] = '\0';
+    text_repair_utf8(mount);
+    text_replace_controls(mount, "");
+    return true;
+}
+
 static void on_request_done(void *arg, uint64_t request, const struct world_result *result)
 {
     struct schedule_slot *slot = arg;
@@ -260,8 +277,12 @@ static void on_request_done(void *arg, uint64_t request, const struct world_resu
         .lacks_value = result->outcome == WORLD_UNKNOWN,
         .detail = result->detail,
     };
+    char mount[GROUP_TEXT_MAX];
 
     (void)request;
+    if (result->outcome == WORLD_OK && read_mount(slot, result, mount)) {
+        seen.detail = mount;
+    }
     if (result->code == WORLD_RATE_LIMITED) { /* rate limiting shows that the service works */
         seen.outcome = GROUP_OK;
     }

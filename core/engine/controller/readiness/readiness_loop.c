@@ -314,7 +314,8 @@ void readiness_loop_handle_record(struct controller *c, const struct group_recor
     if (has_moved && is_planned) {
         count_drill(c);
     }
-    if (c->ready.reported && (has_moved || record->kind == GROUP_REC_GRANT)) {
+    if (c->ready.reported &&
+        (has_moved || record->kind == GROUP_REC_GRANT || record->kind == GROUP_REC_RESUME)) {
         repeat_checks(c);
     }
 }
@@ -370,12 +371,18 @@ static bool fails_on_owner(const struct controller *c, const char *name)
     return false;
 }
 
+static bool is_finding(const struct controller *c, const struct readiness_item *item)
+{
+    return item->node != GROUP_NOBODY && item->outcome == GROUP_FAIL &&
+           !fails_on_owner(c, item->name);
+}
+
 bool readiness_loop_find_failure(const struct controller *c, int node, char why[GROUP_TEXT_MAX])
 {
     for (int i = 0; c->ready.checks != NULL && i < readiness_count(c->ready.checks); i++) {
         const struct readiness_item *item = readiness_get_item(c->ready.checks, i);
 
-        if (item->node == node && item->outcome == GROUP_FAIL && !fails_on_owner(c, item->name)) {
+        if (item->node == node && is_finding(c, item)) {
             snprintf(
                 why, GROUP_TEXT_MAX, "the check \"%s\" fails on %s", item->title,
                 c->group->node[node].name);
@@ -384,6 +391,21 @@ bool readiness_loop_find_failure(const struct controller *c, int node, char why[
         }
     }
     return false;
+}
+
+void readiness_loop_list_findings(const struct controller *c, char finding[][GROUP_TEXT_MAX])
+{
+    memset(finding, 0, (size_t)c->group->n_nodes * GROUP_TEXT_MAX);
+    for (int i = 0; c->ready.checks != NULL && i < readiness_count(c->ready.checks); i++) {
+        const struct readiness_item *item = readiness_get_item(c->ready.checks, i);
+
+        if (is_finding(c, item) && !has_node_recovered(c, item) && finding[item->node][0] == '\0') {
+            snprintf(
+                finding[item->node], GROUP_TEXT_MAX, "the check \"%s\" fails on %s: %s",
+                item->title, c->group->node[item->node].name, item->detail);
+            text_repair_utf8(finding[item->node]);
+        }
+    }
 }
 
 bool readiness_loop_is_starting(const struct controller *c)

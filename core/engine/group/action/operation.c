@@ -26,7 +26,8 @@ void operation_begin(
     struct group_operation *op = &g->operation;
     int node = facts->server[row->server];
     bool ends_service = row->operation == DECISION_STOP || row->operation == DECISION_FENCE;
-    bool has_fault = g->node[node].health.ok != GROUP_YES; /* Otherwise a repair cures nothing. */
+    /* Otherwise a repair is no attempt to cure the service. */
+    bool has_fault = g->node[node].health.ok != GROUP_YES && !storage_is_missing(g, node);
 
     assert(op->row == NULL);
     assert(decision_begins_operation(row));
@@ -44,6 +45,7 @@ void operation_begin(
                                    .epoch = g->epoch,
                                    .began_ms = g->now_ms,
                                    .was_whole = g->node[node].status.whole,
+                                   .had_failure = condition_find(g, node, CONDITION_FAILED) >= 0,
                                    .failed_probes = group_failed_probes(g, node)};
     if (row->operation == DECISION_START || (row->operation == DECISION_REPAIR && has_fault)) {
         standing_begin_attempt(g, node);

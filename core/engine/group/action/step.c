@@ -133,7 +133,8 @@ int64_t step_next_wakeup_ms(const struct group *g)
 {
     const struct group_step_state *step = &g->operation.step;
 
-    if (g->operation.row == NULL || step->status == GROUP_STEP_RECORDING) {
+    if (g->operation.row == NULL || step->status == GROUP_STEP_RECORDING ||
+        g->operation.storage.awaited != 0) {
         return GROUP_NEVER_MS;
     }
     if (g->operation.recheck.active) {
@@ -384,7 +385,9 @@ bool step_advance(struct group *g, struct group_effects *fx)
         if (progress_step_starts(g) && awaits_other_status(g, step->node)) {
             return false;
         }
-        run_step(g, fx);
+        if (!storage_await_check(g, fx)) {
+            run_step(g, fx);
+        }
         return false;
     }
     if (must_yield(g)) {
@@ -395,6 +398,8 @@ bool step_advance(struct group *g, struct group_effects *fx)
     }
     if (step->status == GROUP_STEP_RUNNING) {
         handle_timeout(g, fx);
+    } else if (storage_await_check(g, fx)) {
+        return false;
     } else {
         begin_attempt(g, fx);
     }

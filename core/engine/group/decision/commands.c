@@ -54,6 +54,18 @@ static const char *describe_unfit_target(const struct group_node *n)
     return n->health.ok == GROUP_UNSURE ? "of unknown health" : "not in state Standby";
 }
 
+/* Returns the failed readiness check that holds a move of a working service back, or NULL. */
+static const char *find_obstacle(const struct group *g, const struct group_event *ev, int node)
+{
+    bool works = g->owner != GROUP_NOBODY && serving_works(g, g->owner) &&
+                 g->node[g->owner].health.ok != GROUP_NO;
+
+    if (!works || ev->u.operator.force || ev->u.operator.finding == NULL) {
+        return NULL;
+    }
+    return ev->u.operator.finding[node][0] != '\0' ? ev->u.operator.finding[node] : NULL;
+}
+
 static enum baton_err begin_operator_move(
     struct group *g, struct group_effects *fx, int node, const struct group_event *ev,
     const char *why, struct baton_error *error)
@@ -85,6 +97,13 @@ static enum baton_err begin_operator_move(
             n->name, describe_unfit_target(n),
             n->health.ok == GROUP_YES ? n->status.why : n->health.why);
     }
+    if (find_obstacle(g, ev, node) != NULL) {
+        return baton_fail(
+            error, BATON_REFUSED,
+            "%s. Correct that, and check again: baton preflight %s. To move all the same: baton "
+            "failover %s --to %s --force --reason TEXT",
+            find_obstacle(g, ev, node), g->name, g->name, n->name);
+    }
     if (owner != NULL && owner->status.running == GROUP_YES && owner->fsm.state == FSM_ACTIVE) {
         bool goes_back = back && n->fsm.state == FSM_STANDBY && n->priority < owner->priority;
 
@@ -114,6 +133,15 @@ static enum baton_err refuse_no_target(const struct group *g, struct baton_error
                 g->node[i].name, g->node[i].health.why);
         }
     }
+    for (int i = 0; i < g->n_nodes; i++) {
+        if (i != g->owner && g->node[i].status.has_other_data) {
+            return baton_fail(
+                error, BATON_REFUSED,
+                "no node is healthy to take over; %s: %s. To move all the same: baton failover %s "
+                "--to %s --force --reason TEXT",
+                g->node[i].name, g->node[i].health.why, g->name, g->node[i].name);
+        }
+    }
     return baton_fail(error, BATON_REFUSED, "no node is healthy to take over");
 }
 
@@ -128,6 +156,21 @@ static int find_failback_target(const struct group *g)
         }
     }
     return ready;
+}
+
+/* Returns the target of an operator's failover: a ready node, if there is one. */
+static int find_failover_target(const struct group *g, const struct group_event *ev)
+{
+    int best = admission_find_target(g, g->owner);
+
+    for (int i = 0; best != GROUP_NOBODY && find_obstacle(g, ev, best) && i < g->n_nodes; i++) {
+        bool is_fit = g->node[i].health.ok == GROUP_YES && !group_is_unrepaired(g, i);
+
+        if (i != g->owner && is_fit && find_obstacle(g, ev, i) == NULL) {
+            return i;
+        }
+    }
+    return best;
 }
 
 /* Returns true if the move's destination is the owner. A failback's is the most preferred node. */
@@ -176,7 +219,7 @@ static enum baton_err execute_move(
             error, BATON_REFUSED, "nobody owns the group: `baton failover %s` starts it", g->name);
     }
     if (node == GROUP_NOBODY) {
-        node = back ? find_failback_target(g) : admission_find_target(g, g->owner);
+        node = back ? find_failback_target(g) : find_failover_target(g, ev);
     }
     if (node == GROUP_NOBODY) {
         return refuse_no_target(g, error);

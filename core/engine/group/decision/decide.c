@@ -177,6 +177,20 @@ static bool has_start_obstacle(struct review *r)
     return probe >= 0 && admission_find_target(r->g, r->op->node) != GROUP_NOBODY;
 }
 
+/* An instance that runs already is adopted, unless the decision table would now stop it. */
+static bool lacks_storage(struct review *r)
+{
+    const struct group_storage_check *check = &r->op->storage;
+
+    if (check->failed == 0 || (progress_has_operation(r->g, DECISION_ADOPT) && r->same)) {
+        return false;
+    }
+    FORMAT_TEXT(
+        r->why, "%s lacks the share, so nothing starts there: %s", r->g->node[check->node].name,
+        r->g->node[check->node].health.probe[__builtin_ctz(check->failed)].detail);
+    return true;
+}
+
 static bool outlasts_hot_wait(struct review *r)
 {
     return restarts_requirement(r) && r->g->now_ms >= timeout_hot_wait_ms(r->g, r->op->began_ms) &&
@@ -186,7 +200,7 @@ static bool outlasts_hot_wait(struct review *r)
 /* The start of an added resource may hang, and must not hold up the repair of the others. */
 static bool fails_during_addition(struct review *r)
 {
-    bool was_working = r->op->was_whole && r->op->failed_probes == 0;
+    bool was_working = !r->op->had_failure && r->op->failed_probes == 0;
     bool is_adding = r->op->step.kind == GROUP_STEP_REMEDIATION && r->starts &&
                      group_find_resource(r->g, r->op->node, GROUP_RESOURCE_PENDING) >= 0;
 
@@ -254,6 +268,15 @@ static void abort_fence(struct group *g, struct group_effects *fx, const char *w
     operation_abort(g, fx, why);
 }
 
+/* A missing share is no failed start, and uses no attempt of a repair. */
+static void withdraw_start(struct group *g, struct group_effects *fx, const char *why)
+{
+    if (progress_has_operation(g, DECISION_REPAIR)) {
+        failures_refund_repair(g, g->operation.node, g->move.remediation);
+    }
+    operation_abort(g, fx, why);
+}
+
 /* Ends the failover, so that the policy's guards decide again. */
 static void withdraw_failover(struct group *g, struct group_effects *fx, const char *why)
 {
@@ -281,6 +304,7 @@ static const struct {
     { runs_during_sync,        operation_interrupt, "a resource has started again while the shared storage was being flushed" },
     { has_conflict,            operation_interrupt, NULL },
     { is_crash_loop,           operation_abort,     NULL },
+    { lacks_storage,           withdraw_start,      NULL },
     { has_start_obstacle,      operation_abort,     NULL },
     { outlasts_hot_wait,       operation_abort,     "it takes over 30 s, and a hot standby is ready" },
     { fails_during_addition,   operation_interrupt, "another resource has failed" },
@@ -370,6 +394,8 @@ static void begin_move(
         failures_count_repair(g, g->repair.node, g->repair.remediation);
     } else if ((row->needs & DECISION_ORDERED) != 0) {
         SET_TEXT(why, g->wanted == GROUP_WANT_STOPPED ? g->wanted_why : g->restart_why);
+    } else if (kind == GROUP_MOVE_EVICT && facts_runs_without_share(g, node)) {
+        FORMAT_TEXT(why, "%s runs the service without its share", g->node[node].name);
     } else if (kind != GROUP_MOVE_EVICT && g->owner != GROUP_NOBODY) {
         const struct group_node *owner = &g->node[g->owner];
 

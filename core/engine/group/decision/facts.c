@@ -148,6 +148,13 @@ static bool is_stop_suspended(const struct group *g, int node)
     return node != g->owner || group_find_resource(g, node, GROUP_RESOURCE_FAILED) >= 0;
 }
 
+bool facts_runs_without_share(const struct group *g, int node)
+{
+    bool is_unowned = g->owner == GROUP_NOBODY || group_node_is_clear(&g->node[g->owner]);
+
+    return is_unowned && g->node[node].status.running == GROUP_YES && storage_is_unmounted(g, node);
+}
+
 /* Describes what runs on a node. One with a foreign process on a service port counts as
  * unreachable, but is never fenced; nor is one that may be a different machine. */
 static void gather_instance(
@@ -161,7 +168,7 @@ static void gather_instance(
     s->seen = is_seen && (!has_listener || is_second_instance);
     s->fenceable = !is_seen && is_fenceable(g, intent, node);
     s->clear = group_node_is_clear(n);
-    s->stopped = n->status.running == GROUP_NO;
+    s->stopped = n->status.running == GROUP_NO || facts_runs_without_share(g, node);
     s->runs = serving_runs_all(g, node) || serving_is_presumed_during(g, intent, node);
     s->in_grace = intent->kind == GROUP_MOVE_NONE && is_in_grace_period(g, node);
     s->newcomer = n->status.running == GROUP_YES && !n->failures.instance_reported;
@@ -201,6 +208,9 @@ static bool lacks_prerequisite(const struct group *g, const struct group_intent 
     }
     if (is_commanded(intent, node)) {
         return false;
+    }
+    if (node != g->owner && g->node[node].status.has_other_data) {
+        return true;
     }
     return serving_lacks_requirement(g, node) || is_stop_suspended(g, node);
 }
@@ -342,8 +352,9 @@ static bool is_unsure(const struct group *g, const struct group_intent *intent)
     for (int i = 0; i < g->n_nodes; i++) {
         bool has_answered = g->node[i].status.running != GROUP_UNSURE;
         bool awaits_identity = has_answered && fencing_token_is_unverified(g, i);
+        bool awaits_mount = g->wanted == GROUP_WANT_PAUSED && facts_runs_without_share(g, i);
 
-        if (awaits_identity || may_be_moved_to(g, i)) {
+        if (awaits_identity || awaits_mount || may_be_moved_to(g, i)) {
             return true;
         }
     }

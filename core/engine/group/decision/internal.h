@@ -20,6 +20,8 @@
 void decide_run(struct group *g, struct group_effects *fx);
 
 /* facts.c */
+/* Returns true for an instance that Baton must stop instead of adopting it. */
+bool facts_runs_without_share(const struct group *g, int node);
 bool facts_is_held(const struct group *g);
 /* Returns a node besides `node` that may run the service, or GROUP_NOBODY. */
 int facts_find_other_instance(const struct group *g, int node);

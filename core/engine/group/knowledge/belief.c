@@ -466,6 +466,7 @@ static void apply_status_reply(
     n->status.known_boot = boot != 0 ? boot : n->status.known_boot;
     n->status.shutting_down = status->stopped_at_shutdown;
     n->status.has_share = status->has_share;
+    n->status.has_other_data = status->has_other_data;
     n->status.met = n->status.is_current = true;
     n->status.unproven_probes = status->unproven_probes;
     n->status.cached_ms = status->age_ms > 0 ? g->now_ms - status->age_ms : 0;

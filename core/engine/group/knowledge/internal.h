@@ -142,6 +142,18 @@ bool progress_is_starting(const struct group *g, int node, int resource);
 /* Returns true if the current step may start a resource. */
 bool progress_step_starts(const struct group *g);
 
+/* storage.c */
+/* Returns the bit set of the share probes that the node must pass to serve. */
+uint32_t storage_list_probes(const struct group *g, int node);
+/* Returns true if the last run of such a probe has failed. */
+bool storage_is_missing(const struct group *g, int node);
+bool storage_is_unmounted(const struct group *g, int node);
+/* Returns true while the current step waits for a check of the storage; begins one that is due. */
+bool storage_await_check(struct group *g, struct group_effects *fx);
+/* Handles a probe's new result. Returns true if it counts at once, without `fall` or `rise`: that
+ * of a start's check; and a pass or a missing mount, as the first result or in an outage. */
+bool storage_apply_probe(struct group *g, int node, int probe);
+
 /* timeout.c */
 /* Returns the start timeout of a resource. */
 int64_t timeout_start_ms(const struct group *g, int node, int resource);

@@ -276,11 +276,20 @@ void node_restart_counts(struct group *g, int node, uint32_t probes)
     }
 }
 
-/* What has failed during a silence says nothing about the node once it responds again. */
+/* What has failed during a silence says nothing about the node once it responds again. Nor
+ * does a pass of its storage, because it may have booted. */
 void node_handle_return(struct group *g, struct group_effects *fx, int node)
 {
+    uint32_t storage = storage_list_probes(g, node);
+
     failures_mark_abandoned(g, node, false);
     node_reset_failed_probes(g, node);
+    for (uint32_t left = storage; left != 0; left &= left - 1) {
+        reset_probe(g, node, __builtin_ctz(left));
+    }
+    if (storage != 0) {
+        effects_add_probes(fx, node, storage);
+    }
     node_set_verdict(g, node, GROUP_UNSURE, "the node answers again");
     effects_add_status_check(fx, node);
 }
@@ -330,6 +339,10 @@ void node_apply_probe(struct group *g, struct group_effects *fx, const struct gr
     if (outcome == GROUP_OK) {
         h->passed_ms = g->now_ms;
         needed = is_recheck ? 1 : needed;
+    }
+
+    if (storage_apply_probe(g, ev->u.observed.node, ev->u.observed.probe)) {
+        needed = 1;
     }
 
     bool is_excused =
@@ -495,6 +508,9 @@ static const char *explain_barred(const struct group_node *n)
     }
     if (n->identity.stranger) {
         return fencing_token_missing_text;
+    }
+    if (n->status.has_other_data) {
+        return "it does not see the data of the last active node on its share";
     }
     return n->status.shutting_down ? "it is shutting down" : NULL;
 }

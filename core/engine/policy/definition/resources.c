@@ -186,6 +186,8 @@ static void read_node_field(lua_State *L, const char *key, struct group_status *
         status->stopped_at_shutdown = lua_toboolean(L, -1);
     } else if (strcmp(key, "has_share") == 0) {
         status->has_share = lua_toboolean(L, -1);
+    } else if (strcmp(key, "has_other_data") == 0) {
+        status->has_other_data = lua_toboolean(L, -1);
     } else if (strcmp(key, "age") == 0) {
         status->age_ms = (int64_t)(read_number(L, SECONDS_MAX) * 1000);
     } else if (strcmp(key, "unproven_probes") == 0) {

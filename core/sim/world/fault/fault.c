@@ -62,6 +62,7 @@ static const struct sim_fault_definition rows[SIM_FAULTS] = {
     { SIM_LOSE_SHARE, "lose_share", SIM_SHAPE_SHARE, false, SIM_RESTORE_SHARE, false, 0, 0 },
     { SIM_READ_ONLY_SHARE, "read_only_share", SIM_SHAPE_SHARE, false, SIM_RESTORE_SHARE, false, 0, 0 },
     { SIM_FILL_SHARE, "fill_share", SIM_SHAPE_SHARE, false, SIM_RESTORE_SHARE, false, 0, 0 },
+    { SIM_REPLACE_SHARE, "replace_share", SIM_SHAPE_SHARE, false, SIM_RESTORE_SHARE, false, 0, 0 },
     { SIM_RESTORE_SHARE, "restore_share", SIM_SHAPE_SHARE, true, SIM_RESTORE_SHARE, false, 0, 0 },
     { SIM_JUMP_CLOCK, "jump_clock", SIM_SHAPE_CLOCK, false, SIM_JUMP_CLOCK, true, -3e8, 3e8 },
     { SIM_DRIFT_CLOCK, "drift_clock", SIM_SHAPE_CLOCK, false, SIM_DRIFT_CLOCK, false, -1e5, 1e5 },

@@ -35,14 +35,14 @@ static void rescue(struct sim *sim, int node)
 {
     struct sim_node *at = &sim->node[node];
 
-    if (model_is_host_unresponsive(sim, SIM_NODE + node)) {
+    if (model_is_host_unresponsive(sim, SIM_NODE + node) || at->unmounted) {
         return;
     }
     at->has_permit = true;
     for (int i = 0; i < at->n_resources; i++) {
         struct sim_resource *resource = &at->resource[i];
 
-        if (model_is_resource_movable(sim, resource->name) && sim_is_resource_stopped(resource)) {
+        if (sim_is_resource_movable(sim, resource->name) && sim_is_resource_stopped(resource)) {
             if (!lifecycle_start_resource(sim, node, resource)) {
                 return;
             }
@@ -280,6 +280,9 @@ static enum sim_share get_share_state(const struct sim_fault *fault)
     }
     if (fault->kind == SIM_READ_ONLY_SHARE) {
         return SIM_SHARE_READ_ONLY;
+    }
+    if (fault->kind == SIM_REPLACE_SHARE) {
+        return SIM_SHARE_OTHER;
     }
     return fault->kind == SIM_FILL_SHARE ? SIM_SHARE_FULL : SIM_SHARE_OK;
 }

@@ -79,7 +79,7 @@ bool sim_is_managed(const struct sim *sim, const char *resource)
     char start[2 * SIM_NAME_MAX];
 
     snprintf(start, sizeof start, "%s.start", resource);
-    return model_is_resource_movable(sim, resource) || fault_targets_has_command(sim, start) ||
+    return sim_is_resource_movable(sim, resource) || fault_targets_has_command(sim, start) ||
            strcmp(resource, "service") == 0;
 }
 
@@ -134,7 +134,7 @@ static enum rank rank_resource(const struct sim *sim, const char *resource)
     if (!sim_is_service_resource(resource)) {
         return RANK_NONE;
     }
-    if (model_is_resource_movable(sim, resource)) {
+    if (sim_is_resource_movable(sim, resource)) {
         return is_disk(sim, resource) ? RANK_DISK : RANK_MOVABLE_SERVICE;
     }
     if (strncmp(resource, COMMAND, strlen(COMMAND)) == 0) {

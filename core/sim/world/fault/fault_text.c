@@ -211,6 +211,7 @@ static const struct {
     [SIM_LOSE_SHARE] = {"the share is gone", "", NULL},
     [SIM_READ_ONLY_SHARE] = {"the share is read-only", "", NULL},
     [SIM_FILL_SHARE] = {"the share is full", "", NULL},
+    [SIM_REPLACE_SHARE] = {"another volume is mounted as the share", "", NULL},
     [SIM_RESTORE_SHARE] = {"the share is available again", "", NULL},
     [SIM_JUMP_CLOCK] = {"jumps by ", " s", NULL},
     [SIM_DRIFT_CLOCK] = {"drifts by ", " ppm", NULL},

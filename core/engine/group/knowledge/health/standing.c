@@ -194,9 +194,10 @@ static void set_failure(struct group *g, int node, uint32_t check, const char *w
     SET_TEXT(s->kept.why, why);
 }
 
+/* A service that fails without its share shows no fault of the node. */
 static void suspect(struct group *g, int node, uint32_t check, const char *why)
 {
-    if (node == g->owner && !g->shadow) {
+    if (node == g->owner && !g->shadow && !storage_is_missing(g, node)) {
         set_failure(g, node, check, why);
         g->node[node].standing.suspected = true;
     }
