@@ -40,7 +40,7 @@ local seen_by_scenarios = {
     "scenario", "set", "running", "at", "step", "ends", "expect",
     "crash", "hang", "recover", "crash_service", "hang_service", "recover_service", "refuse_stop", "refuse_start",
     "allow_start_stop",
-    "bring_up", "bring_down", "cut", "lossy", "slow", "restore_link", "lose_share", "read_only_share",
+    "bring_up", "bring_down", "cut", "lossy", "slow", "restore_link", "lose_share", "read_only_share", "replace_share",
     "restore_share", "jump_clock", "drift_clock", "action_fails", "action_slow", "action_lies", "action_denies",
     "action_works", "fence_fails", "fence_lies", "fence_works", "veto", "no_veto", "fill_disk", "free_disk",
     "fill_node_disk", "delay_writes", "hang_watcher", "shut_down", "crash_loop", "fail_unit", "run_outside_unit", "end_outside_unit",

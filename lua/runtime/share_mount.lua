@@ -1,5 +1,5 @@
---- The repair that mounts a share which is not mounted, or stale. It mounts nothing over a service that may use the bare
---- mount point: that service would go on writing there, and the next move would lose those writes.
+--- The repair that mounts a share which is not mounted, or stale. It mounts nothing over a service that may use the
+--- bare mount point: that service would go on writing there, and the next move would lose those writes.
 
 local remote          = require "remote"
 local resource_steps  = require "resource_steps"

@@ -2,7 +2,6 @@
 
 local remote    = require "remote"
 local stop_list = require "stop_list"
-local tables    = require "tables"
 
 local rescue = {}
 
