@@ -90,7 +90,7 @@ check "no failoverConfig.xml" red failover-config server02 "does not exist"
 check "a port is not bound" red ports server01 "not bound to $LAB_FLOATING: 143"
 check "the share is not mounted" red share server02 "not mounted"
 check "the share hangs" red share server01 "hangs"
-check "the servers don't see the same share" red share-same "" "is not visible on server02"
+check "a share that can not be written is not compared" is unknown share-same "" "hangs"
 
 rm -r "$LAB_DIR/share/Service"
 LAB_INTERFACE=none0 configure licence_until=2020-01-01 order=service-first
