@@ -378,6 +378,16 @@ static void format_step_result(const struct group *g, char why[GROUP_TEXT_MAX])
     }
 }
 
+/* Returns true for a remediation that began without the share. It may have to stop the service, so
+ * only the share's probe judges it, and its failure is no fault of the node. */
+static bool repairs_share(const struct group *g)
+{
+    const struct group_operation *op = &g->operation;
+
+    return op->step.kind == GROUP_STEP_REMEDIATION &&
+           (op->failed_probes & storage_list_probes(g, op->node)) != 0;
+}
+
 /* Returns true, and writes the reason, if the recheck shows that the service still fails. */
 static bool explain_failed_recheck(const struct group *g, char why[GROUP_TEXT_MAX])
 {
@@ -389,6 +399,9 @@ static bool explain_failed_recheck(const struct group *g, char why[GROUP_TEXT_MA
         group_find_resource(g, op->node, GROUP_RESOURCE_STARTING) >= 0) {
         return false;
     }
+    if (repairs_share(g)) {
+        failed &= storage_list_probes(g, op->node);
+    }
     if (failed != 0 && n->health.verdict == GROUP_NO) {
         int probe = __builtin_ctz(failed);
 
@@ -397,7 +410,7 @@ static bool explain_failed_recheck(const struct group *g, char why[GROUP_TEXT_MA
             n->name, n->health.probe[probe].detail);
         return true;
     }
-    if (op->step.kind == GROUP_STEP_REMEDIATION && !n->status.whole) {
+    if (op->step.kind == GROUP_STEP_REMEDIATION && !n->status.whole && !repairs_share(g)) {
         effects_format_text(
             why, GROUP_TEXT_MAX, "the service is still down on %s: %s", n->name, n->status.why);
         return true;
@@ -416,7 +429,9 @@ bool operation_judge(struct group *g, struct group_effects *fx)
     }
     format_step_result(g, result);
     if (explain_failed_recheck(g, failure)) {
-        standing_suspect(g, op->node, failure);
+        if (!repairs_share(g)) {
+            standing_suspect(g, op->node, failure);
+        }
         fail_operation(g, fx, has_error ? result : failure);
         return true;
     }

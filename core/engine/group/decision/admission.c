@@ -398,7 +398,11 @@ enum baton_err group_check_remediation(
             seconds_until(group, n->failures.next_repair_ms[remediation]));
     }
 
-    bool must_queue = node != group->owner || progress_is_on_node(group, node);
+    /* The owner interrupts a standby's repair, but not for the same repair: both are due again at
+     * the same interval, so the standby's would never end. */
+    bool is_same_repair =
+        progress_has_operation(group, DECISION_REPAIR) && group->move.remediation == remediation;
+    bool must_queue = node != group->owner || progress_is_on_node(group, node) || is_same_repair;
 
     if (group->operation.row != NULL && must_queue) {
         return baton_fail(error, BATON_REFUSED, "another remediation is under way");
