@@ -136,7 +136,9 @@ function same_data.track(list, node, boot)
     local name, active = find_probe(list), group.last_active or group.active_node
     local record = list:get_start_record()
     if node == active then
+        local token = record.unseen_tokens[node.name]
         record:set_unseen_token(node, nil)
+        remove_token(node, token)
     end
     if not (name and active) then
         return
