@@ -287,11 +287,10 @@ local function check_firewall(services, active, node)
         local result = r.port and not findings.is_accepted(finding)
             and tcp { host = node.address, port = r.port, timeout = 3 }
         local is_filtered = result and not (result.ok or result.refused)
-        if is_filtered and tcp { host = active.address, port = r.port, timeout = 3 }.ok then
-            local login = node:exec { command = remote.shell "exit 0", timeout = 10 }
-            if not login.ok then
-                return remote.to_unknown(login)
-            end
+        local login = is_filtered and node:exec { command = remote.shell "exit 0", timeout = 10 }
+        if login and not login.ok then
+            return remote.to_unknown(login)
+        elseif is_filtered and tcp { host = active.address, port = r.port, timeout = 3 }.ok then
             local advice = { "open TCP port %d in the firewall of %s", r.port, node.name }
             return false, ("a firewall blocks port %d, which is open on %s"):format(r.port, active.name),
                 findings.extend_advice(advice, { finding })
