@@ -6,6 +6,7 @@ local node_hooks      = require "node_hooks"
 local permit          = require "permit"
 local remote          = require "remote"
 local resource        = require "resource"
+local same_data       = require "same_data"
 local service_repairs = require "service_repairs"
 local start_probes    = require "start_probes"
 
@@ -21,6 +22,9 @@ local SYNC = script_file "linux/sync.sh"
 ---@return boolean? done  nil: the node does not answer
 ---@return string? why
 function resource_steps.start(list, i, node, timeout)
+    if not same_data.allows_start(list, node) then
+        return false, "the node does not see the data of the last active node on its share"
+    end
     local record = list:get_start_record()
     local is_ready = start_probes.make_poller(list, i, node, service_repairs.restart_for_address)
     if record.old[node] then

@@ -92,6 +92,13 @@ local function write_token(list, node)
     return token
 end
 
+local compared = {} -- by node: its mount at the last comparison that had a result
+
+local function get_mount(list, node)
+    local name = find_probe(list)
+    return name and node[name].detail
+end
+
 --- Compares a standby's share with that of `active`, and records the finding. If that can't be done, an earlier finding
 --- stands, and no new one is made. Waits.
 ---@param list ResourceList
@@ -100,7 +107,7 @@ end
 ---@return boolean? is_same  nil: unknown
 ---@return string? why
 function same_data.compare(list, node, active)
-    local record = list:get_start_record()
+    local record, mount = list:get_start_record(), get_mount(list, node)
     local written, why = write_token(list, active)
     local token = written or record.unseen_tokens[node.name]
     if not token then
@@ -118,12 +125,32 @@ function same_data.compare(list, node, active)
     local is_guarded = group.last_active or group.active_node -- Otherwise this is a preflight, which keeps nothing.
     local kept = not is_same and is_guarded and token or nil
     record:set_unseen_token(node, kept)
+    compared[node] = mount
     remove_token(written and active or node, earlier ~= kept and earlier)
     remove_token(active, written ~= kept and written)
     if is_same then
         return true
     end
     return false, ("a test file written by %s is not visible on %s"):format(active.name, node.name)
+end
+
+--- Returns false if the node has other data, unless a person has forced its start. A mount that is newer than its
+--- comparison is compared first. Waits then.
+---@param list ResourceList
+---@param node Node
+---@return boolean
+function same_data.allows_start(list, node)
+    local name, active = find_probe(list), group.last_active
+    local _, _, _, is_forced = list.host.operation_on(node)
+    if not (name and active) or node == active or is_forced then
+        return true
+    end
+    local can_tell = active.silent == false and active[name].last == "ok" and node[name].last == "ok"
+    if can_tell and compared[node] ~= node[name].detail then
+        same_data.compare(list, node, active)
+        compared[node] = node[name].detail -- A check that could not run does not delay the next resources too.
+    end
+    return not list:get_start_record().unseen_tokens[node.name]
 end
 
 local seen = {} -- by node: its circumstances at the last call

@@ -9,8 +9,8 @@
 #define NOTE_VALID_MS 1000
 
 /* Implements operation_on(node): pushes the operation in progress on the node ("start", "fence" and
- * so on) or nil, whether the operation is a fence drill, and whether it is an operator's stop or
- * restart. [-0, +3] MAY_THROW */
+ * so on) or nil, whether the operation is a fence drill, whether it is an operator's stop or
+ * restart, and whether an operator has forced the move. [-0, +4] MAY_THROW */
 static int operation_on(lua_State *L)
 {
     const struct group_operation *operation = &host_get_policy(L)->group->operation;
@@ -22,7 +22,8 @@ static int operation_on(lua_State *L)
                : NULL);
     lua_pushboolean(L, operation->row != NULL && (operation->row->needs & DECISION_DRILL) != 0);
     lua_pushboolean(L, operation->row != NULL && (operation->row->needs & DECISION_ORDERED) != 0);
-    return 3;
+    lua_pushboolean(L, host_get_policy(L)->group->intent.forced);
+    return 4;
 }
 
 static int check_node(lua_State *L, int index)
