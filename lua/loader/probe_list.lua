@@ -155,6 +155,17 @@ local function add_resource_probes(list, overrides, set)
     end
 end
 
+-- The answer at a floating address is that of the active node, whichever node has asked.
+local function asks_floating_address(p)
+    local command = type(p.command) == "table" and table.concat(p.command, " ") or p.command
+    local text = (" %s %s %s "):format(p.host, p.url, command)
+    local function is_named(entry)
+        local ip = entry.ip:gsub("%.", "%%.")
+        return text:find("[^%w.]" .. ip .. "%W")
+    end
+    return p.via == "floating" or tables.find(group.addresses, is_named) ~= nil
+end
+
 local function add_required_resource(list, name, r, set)
     if list.names[r.name] then
         error(("%s is both a resource, which runs on one node, and a requirement, which runs on all: keep one")
@@ -176,7 +187,8 @@ local function add_required_resource(list, name, r, set)
     end
     port_probes.apply_listen(probes, name, r, set)
     for probe_name, p in pairs(probes) do
-        list.probes[probe_name] = set_probe_defaults(p, set, "all")
+        local is_for_active = r.listen == "floating" or asks_floating_address(p)
+        list.probes[probe_name] = set_probe_defaults(p, set, is_for_active and "active" or "all")
         list.services[probe_name] = r
         table.insert(list.own, probe_name)
         table.insert(list.required, probe_name)
@@ -240,7 +252,7 @@ local function add_node_probes(list, probes, set)
                 list.login = name
             end
         elseif type(p) == "table" then
-            list.probes[name] = set_probe_defaults(p, set)
+            list.probes[name] = set_probe_defaults(p, set, asks_floating_address(p) and "active" or nil)
             list.unproven[name] = p.kind ~= "alert"
         elseif p then
             list.probes[name] = p -- The host rejects this value, and names its line.

@@ -259,7 +259,9 @@ end
 
 -- Returns true for a probe of the floating address that can't reach the service, because the node lacks that address.
 local function misses_address(list, node, name)
-    return list.probes[name].via == "floating" and list:lacks_address(node)
+    local p = list.probes[name]
+    local needs_address = p.via == "floating" or (list.services[name] and p.on == "active")
+    return needs_address and list:lacks_address(node)
 end
 
 local function explain_requirement(list, node, names)

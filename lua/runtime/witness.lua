@@ -6,6 +6,7 @@
 
 local floating_ip = require "floating_ip"
 local remote      = require "remote"
+local tables      = require "tables"
 
 local witness = {}
 
@@ -15,7 +16,10 @@ local PAGE    = script_file "probe/page.sh"
 local WAIT = 2 -- seconds for a connection and its answer
 local REDIRECTS_MAX = 5
 local RATE_LIMITED = 429
-local NO_WARNING = 1 -- the value of a pass that is as good as the controller's own; see controller/witness.c
+
+-- The values of a pass; see controller/witness.c.
+local NO_WARNING = 1 -- it is as good as the controller's own
+local ANSWERS_CLIENTS = 2 -- the server is silent, but its service has given a real answer at the floating address
 
 local MAIL_PORTS = { smtp = 25, pop3 = 110, imap = 143 }
 
@@ -24,6 +28,15 @@ local NO_ANSWER = 1 -- the server is up, but the service does not answer as it s
 local NO_CURL   = 3
 local UNREACHED = 4
 local LATE      = 5 -- the service has accepted the connection, and has not answered yet
+
+local function has_no_answer(result)
+    return result.code == NO_ANSWER or result.code == LATE
+end
+
+-- Any other failure is one of the asking machine, and says nothing about the service.
+local function is_unanswered(result)
+    return has_no_answer(result) or result.code == UNREACHED
+end
 
 local function get_port(p, request)
     if p.kind ~= "http" then
@@ -125,7 +138,7 @@ local function probe_in_full(from, host, port, p, request)
         end
     end
     local result = connect(from, host, port, request, WAIT)
-    if result.code == LATE then
+    if result.code == LATE and request.response_timeout > WAIT then
         result = connect(from, host, port, request, request.response_timeout)
     end
     return result, gap
@@ -198,7 +211,7 @@ function witness.try_address(list, node, ip, port)
         local result = connect(standby, ip, port, {}, WAIT)
         if result.ok then
             return true, ("port %d of %s answers %s"):format(port, ip, standby.name)
-        elseif result.failed then
+        elseif is_unanswered(result) then
             return false, ("port %d of %s answers neither the controller nor %s"):format(port, ip, standby.name)
         end
     end
@@ -221,43 +234,48 @@ local function is_port_hidden(standby, port, timeout)
     return not (result.ok or result.refused)
 end
 
-local function has_no_answer(result)
-    return result.code == NO_ANSWER or result.code == LATE
-end
-
 local answered_in -- the last epoch in which the floating address has answered a standby
+
+-- An open port alone is no answer: the kernel accepts connections for a service that hangs.
+local function is_real_answer(request, result)
+    return (request.greeting or "") ~= "" or get_prompt(request) ~= "" or (result.out or "") ~= ""
+end
 
 -- Probes the floating address for a controller in another network. If it answers only on its own node, either that
 -- node or the standby is cut off from the clients, so that is no failure of the service. Waits.
 local function replace_controller(list, p, request, node)
     local host, port = floating_ip.in_use[1].ip, get_port(p, request)
-    local unanswered
+    local failure
     for _, standby in ipairs(list_standbys(list, node, true)) do
         local result, gap = probe_in_full(standby, host, port, p, request)
         local detail = ("port %d of %s answers %s"):format(port, host, standby.name)
-        if result.ok and (gap or not answers(node)) then
-            return true, ("%s, but %s"):format(detail, gap or "not the controller")
+        if result.ok and not answers(node) then
+            detail = ("%s, but Baton has lost %s, and can't restart or stop anything there"):format(detail, node.name)
+            return true, detail, is_real_answer(request, result) and ANSWERS_CLIENTS or nil
+        elseif result.ok and gap then
+            return true, ("%s, but %s"):format(detail, gap)
         elseif result.ok then
             answered_in = group.epoch
             return true, detail, NO_WARNING
         elseif has_no_answer(result) then
-            return false, ("asked by %s: %s"):format(standby.name, remote.format_error(result))
-        elseif result.failed then
-            unanswered = ("port %d of %s does not answer %s"):format(port, host, standby.name)
+            failure = ("asked by %s: %s"):format(standby.name, remote.format_error(result))
+            request = tables.fill({ response_timeout = WAIT }, request) -- The service has had its time.
+        elseif is_unanswered(result) then
+            failure = ("port %d of %s does not answer %s"):format(port, host, standby.name)
         end
     end
-    local is_lost = unanswered and p.role == "clients" and answered_in == group.epoch
+    local is_lost = failure and p.role == "clients" and answered_in == group.epoch
     if answers(node) and not is_lost then
         local result = probe_in_full(node, host, port, p, request)
         if result.ok then
-            return true, (unanswered or "no standby can try " .. host)
+            return true, (failure or "no standby can try " .. host)
                 .. ", so Baton can't see whether clients reach the service"
-        elseif result.failed then
-            return false, remote.format_error(result)
+        elseif is_unanswered(result) then
+            return false, failure or remote.format_error(result)
         end
     end
-    if unanswered then
-        return false, unanswered
+    if failure then
+        return false, failure
     end
     return nil, "neither the controller nor a node can try " .. host
 end
@@ -269,14 +287,16 @@ end
 ---@param node Node
 ---@return boolean? answers  nil: nobody can try it
 ---@return string detail
----@return integer? value  NO_WARNING, or nil if a pass comes with a warning
+---@return integer? value  NO_WARNING; any other pass comes with a warning
 function witness.confirm(list, p, request, node)
     if not is_worth_asking(list, p, node) then
         return false, "no connection"
-    elseif p.via == "floating" and not remote.is_windows(node) and not list.host.has_reached_address() then
-        return replace_controller(list, p, request, node)
     end
     local host = choose_host(list, p, node)
+    local is_outside = host ~= node.address and not list.host.has_reached_address()
+    if is_outside and (p.via == "floating" or not answers(node)) then
+        return replace_controller(list, p, request, node)
+    end
     local port = get_port(p, request)
     local standbys = list_standbys(list, node, host ~= node.address)
     for _, standby in ipairs(standbys) do

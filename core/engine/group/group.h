@@ -198,6 +198,12 @@ bool group_is_silent(const struct group *group, int node);
 bool group_is_node_reachable(const struct group *group, int node);
 /* Returns true if `node` is an unreachable owner on which a service answers another node. */
 bool group_is_witnessed(const struct group *group, int node);
+/* The value of a probe that has got a standby a real answer at the floating address, which the
+ * controller has never reached. */
+#define GROUP_ANSWERS_CLIENTS 2
+/* Returns true for such a node that keeps the service for as long as that is so: there is no fence,
+ * or a probe has that value. */
+bool group_is_spared(const struct group *group, int node);
 /* Returns the name of a paused group that forbids an automatic fence of the node, or NULL. */
 const char *group_find_paused_neighbour(const struct group *group, int node);
 /* Fills in what the other groups on the node's server need to know; see group_event.answers. */

@@ -80,6 +80,7 @@ struct promise {
     struct period proven;    /* the same, without the help of a probe of the policy */
     struct period possible;  /* the client is not served, and the service can be had */
     struct period owed;      /* the service is down, and can be had */
+    struct period outside;   /* the controller has no link to the clients' network */
     struct period all_silent, no_share, stopped;
     bool is_rolled_back;  /* the pool's store was restored from a backup */
     int failed_node;      /* the owner whose fault has begun the last outage, or GROUP_NOBODY */

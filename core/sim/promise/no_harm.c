@@ -73,6 +73,19 @@ static bool has_witness(const struct promise *p, int node)
     return false;
 }
 
+/* True if the controller has always been outside the clients' network, and a standby could have got
+ * a page from the service at the floating address. */
+static bool is_answering_clients(const struct promise *p, int node)
+{
+    for (int i = 0; i < p->policy.rules.n_probes; i++) {
+        if (p->policy.rules.probe[i].own && p->policy.probe[i].request.kind == WORLD_HTTP) {
+            return has_lasted(p, p->outside, p->sim->now_ms - PROMISE_TICK_MS) &&
+                   has_witness(p, node);
+        }
+    }
+    return false;
+}
+
 /* True if the controller has lost the node for so long that it can't tell that from a failure. */
 static bool is_cut_off(const struct promise *p, const struct promise_step *step)
 {
@@ -90,6 +103,9 @@ static bool is_cut_off(const struct promise *p, const struct promise_step *step)
     }
     if (p->policy.rules.n_fences == 0 ||
         !has_occurred(n->silent, step->kind == GROUP_STEP_FENCE ? now_ms - ANSWER_MS : now_ms)) {
+        return false;
+    }
+    if (is_answering_clients(p, step->node) && !p->is_forced) {
         return false;
     }
     return now_ms - n->answered_ms >= WITNESS_MS || has_probe(p, GROUP_ROLE_HEARTBEAT, false) ||

@@ -525,6 +525,7 @@ void promise_observe(struct promise *p, const struct promise_status *status)
         update_node(p, i);
     }
     update_group(p);
+    period_set(p, &p->outside, !ability_is_link_clean(p->sim, SIM_CONTROLLER, SIM_CLIENT));
     for (int i = 0; i < p->sim->n_nodes; i++) {
         update_attempts(p, i);
     }

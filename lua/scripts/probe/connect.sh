@@ -1,7 +1,8 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2016  # for bash
 # Connects to the port $2 of the address $1. Sends the printf format $3, and reads $4 bytes, which must begin with $5.
-# Exits with 4 if it does not reach the address within $6 seconds, and with 5 if the answer takes longer.
+# Exits with 4 if it does not reach the address within $6 seconds, and with 5 if the answer takes longer. Any error
+# of this machine, such as a lack of ports, gives 6.
 output=$(timeout "$6" bash -c '
     exec 3<>"/dev/tcp/$0/$1" || exit
     echo connected
@@ -28,6 +29,7 @@ case $?:$output in
     ;;
 *)
     printf '%s\n' "${output##*: }" >&2
-    exit 1
+    case $output in *'Connection refused' | *'Connection reset'*) exit 1 ;; esac
+    exit 6
     ;;
 esac

@@ -7,6 +7,12 @@ try {
     $answer = ''
     while ($answer.Length -lt [int]$args[2]) { $answer += [char]$client.GetStream().ReadByte() }
     if (-not $answer.StartsWith($args[3])) { exit 1 }
+} catch {
+    $cause = $_.Exception.GetBaseException()
+    $isLocal = $cause -is [Net.Sockets.SocketException] -and
+        $cause.SocketErrorCode -in 'AddressAlreadyInUse', 'AddressNotAvailable', 'NoBufferSpaceAvailable', 'TooManyOpenSockets'
+    if ($isLocal) { exit 6 }
+    throw
 } finally {
     $client.Close()
 }

@@ -4,6 +4,8 @@
  * because that is in another network. */
 #include "engine/controller/internal.h"
 
+#include <math.h>
+
 #define WITNESS_MS         15000
 #define WITNESSES_MAX      3
 #define WITNESS_NO_WARNING 1 /* as in witness.lua */
@@ -59,6 +61,7 @@ static void on_witness_done(void *arg, const struct policy_result *result)
         .probe = slot->probe,
         .outcome = result->outcome,
         .latency_us = result->latency_us,
+        .value = result->outcome == GROUP_OK ? result->value : NAN,
         .detail = result->detail,
         .warning = result->outcome == GROUP_OK && result->value != WITNESS_NO_WARNING};
 

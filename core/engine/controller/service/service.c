@@ -305,7 +305,7 @@ static void assess_node(const struct controller *c, int node, struct controller_
             add_finding(service, SERVICE_UNREACHABLE, "%s does not answer", n->name);
         }
     }
-    if (group_is_witnessed(g, node) && g->rules.n_fences > 0) {
+    if (group_is_witnessed(g, node) && !group_is_spared(g, node)) {
         add_finding(service, SERVICE_IN_DOUBT, "Only other nodes reach %s", n->name);
     }
     assess_links(g, service);

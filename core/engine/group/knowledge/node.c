@@ -495,9 +495,7 @@ static enum group_answer apply_conditions(struct group *g, int node, char why[GR
 
 bool node_is_silent_owner(const struct group *g, int node)
 {
-    bool is_excused = g->rules.n_fences == 0 && group_is_witnessed(g, node);
-
-    return node == g->owner && group_is_silent(g, node) && !is_excused;
+    return node == g->owner && group_is_silent(g, node) && !group_is_spared(g, node);
 }
 
 /* Returns why the node may not serve whatever its probes say, or NULL. */

@@ -213,7 +213,20 @@ void silence_handle_status(struct group *g, struct group_effects *fx, int node)
     }
 }
 
-/* Keeps another node's word until the probe has failed for that node too. */
+static bool has_word_since(const struct group *g, const struct group_node *n, int64_t since_ms)
+{
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        const struct group_health *health = &n->health.probe[i];
+
+        if (g->rules.probe[i].response_timeout_ms > 0 && health->warning &&
+            health->passed_ms > since_ms) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Keeps another node's word until the probes have failed for that node too. */
 static void track_witness(struct group *g, struct group_effects *fx, const struct group_event *ev)
 {
     struct group_node *n = &g->node[ev->u.observed.node];
@@ -228,7 +241,8 @@ static void track_witness(struct group *g, struct group_effects *fx, const struc
         }
     } else if (
         ev->u.observed.outcome == GROUP_FAIL &&
-        earlier_failures + 1 == g->rules.probe[ev->u.observed.probe].fall) {
+        earlier_failures + 1 == g->rules.probe[ev->u.observed.probe].fall &&
+        !has_word_since(g, n, health->seen_ms)) {
         n->contact.witnessed_ms = 0;
     }
 }
@@ -371,6 +385,23 @@ bool group_is_witnessed(const struct group *group, int node)
         return true;
     }
     return n->contact.server.witnessed_ms != 0 && serving_judge_health(group, node) != GROUP_NO;
+}
+
+bool group_is_spared(const struct group *group, int node)
+{
+    bool is_answering = false;
+
+    for (int i = 0; i < group->rules.n_probes; i++) {
+        const struct group_health *health = &group->node[node].health.probe[i];
+
+        is_answering |= group->rules.probe[i].response_timeout_ms > 0 &&
+                        health->value == GROUP_ANSWERS_CLIENTS && health->status != GROUP_FAIL;
+    }
+    if (!group_is_witnessed(group, node)) {
+        return false;
+    }
+    return group->rules.n_fences == 0 ||
+           (is_answering && serving_judge_health(group, node) != GROUP_NO);
 }
 
 void silence_explain(const struct group *g, int node, char why[GROUP_TEXT_MAX])
