@@ -4,13 +4,18 @@
 local moves = default.transitions
 local is_move_due = any(moves.failover.when, moves.last_resort.when, moves.failback.when)
 
+-- The probe also passes while there is nothing to ask. Its value is 1 if the result is the webhook's.
 local function ask(node)
-    if is_move_due(node, group) then
-        return http { url = "https://ops.example.org/may-move?to=" .. node.name }
+    if not is_move_due(node, group) then
+        return true, "it was not asked yet", 0
     end
+    local answer = http { url = "https://ops.example.org/may-move?to=" .. node.name }
+    return answer.ok, answer.detail, 1
 end
 
 return policy {
     probes  = { webhook = probe.custom { run = ask, on = "others", warn_only = true, rise = 1, fall = 1 } },
-    only_if = function(node) return node.webhook.ok, "the webhook has not agreed: " .. node.webhook.detail end,
+    only_if = function(node)
+        return node.webhook.ok and node.webhook.value == 1, "the webhook has not agreed: " .. node.webhook.detail
+    end,
 }

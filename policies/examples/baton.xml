@@ -52,6 +52,7 @@
   </group>
   <group name="supervisor">
     <resources><address ip="10.9.0.108/24" interface="eth0"/> <supervisor name="worker" port="9000"/></resources>
+    <policy file="../default.lua"/>
     <node name="server01" address="10.9.0.1"><ssh/></node>
     <node name="server02" address="10.9.0.2"><ssh/></node>
   </group>

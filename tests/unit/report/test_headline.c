@@ -11,6 +11,7 @@
 #include <string.h>
 
 #define SCENARIOS SOURCE_DIR "/tests/scenario/"
+#define EXAMPLES  SOURCE_DIR "/policies/examples/"
 #define GRACE_S   15 /* interval plus timeout of the share probe */
 
 static struct simulation *simulation;
@@ -170,6 +171,39 @@ TEST_EACH(status_reports_only_what_the_evidence_proves, COUNT(cases))
     }
     end_scenario();
     simulation_free(simulation);
+}
+
+/* Each example has a group and a scenario with its name, whose first fault comes at 60 s. */
+TEST(each_example_is_ok_on_healthy_servers)
+{
+    glob_t examples;
+
+    ck_assert_int_eq(glob(EXAMPLES "*.lua", 0, NULL, &examples), 0);
+    for (size_t i = 0; i < examples.gl_pathc; i++) {
+        const char *file = examples.gl_pathv[i] + strlen(EXAMPLES);
+        char name[64], path[512], text[4096] = "";
+        struct headline headline;
+        json_t *group;
+        FILE *stream;
+
+        snprintf(name, sizeof name, "%.*s", (int)strcspn(file, "."), file);
+        snprintf(path, sizeof path, EXAMPLES "scenarios/%s", file);
+        stream = fopen(path, "r");
+        ck_assert_ptr_nonnull(stream);
+        ck_assert_uint_gt(fread(text, 1, sizeof text - 1, stream), 0);
+        fclose(stream);
+        ck_ok(simulation_load_config(
+            EXAMPLES "baton.xml", name, SOURCE_DIR "/lua", &simulation, &error));
+        start_scenario(text);
+        run_until(59);
+        group = json_loads(strchr(read_status(), '\n'), 0, NULL);
+        headline_compute(group, &headline);
+        ck_assert_msg(headline.level == HEADLINE_OK, "%s: %s", file, headline.text);
+        json_decref(group);
+        end_scenario();
+        simulation_free(simulation);
+    }
+    globfree(&examples);
 }
 
 #define CHECK(name, node, outcome)                                                                 \
