@@ -332,6 +332,7 @@ struct world_fencing_token {
 #define WORLD_ACCOUNT_REFUSED 401
 
 #define WORLD_RATE_LIMITED    429 /* an HTTP status */
+#define WORLD_MAIL_REFUSAL    400 /* the lowest SMTP reply code that refuses a command */
 
 struct world_result {
     enum world_outcome outcome;
@@ -342,12 +343,14 @@ struct world_result {
     size_t out_len;
     const char *err; /* standard error; never NULL */
     size_t err_len;
-    bool truncated;   /* `out` or `err` was truncated */
-    bool terminated;  /* the node killed the command shortly before its deadline */
-    bool denied;      /* the node has answered, but refused the login or the command */
-    bool invented;    /* the simulator does not know the command or URL, and made the result up */
-    bool shadowed;    /* shadow mode skipped the request (WORLD_UNKNOWN); `detail` describes it */
-    bool refused;     /* the host is up, but nothing listens on the TCP port */
+    bool truncated;  /* `out` or `err` was truncated */
+    bool terminated; /* the node killed the command shortly before its deadline */
+    bool denied;     /* the node has answered, but refused the login or the command */
+    bool invented;   /* the simulator does not know the command or URL, and made the result up */
+    bool shadowed;   /* shadow mode skipped the request (WORLD_UNKNOWN); `detail` describes it */
+    /* The host is up, but nothing listens on the TCP port. With WORLD_OK: an SMTP server refuses
+     * the mail, and not by a limit for this client. */
+    bool refused;
     bool unreachable; /* no route, or an ICMP error, as some firewalls send */
     bool misfit;      /* the service answers, but the request no longer fits it; see `is_site` */
     int64_t value;    /* an etcd revision */

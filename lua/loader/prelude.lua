@@ -201,7 +201,7 @@ local function run_lua_probe(p, node)
     return kinds[p.kind].run(p, node)
 end
 
--- The fourth result is true if the connection was rejected.
+-- The fourth result is true if the connection was rejected, or if a mail server that answers has refused the mail.
 local function run_probe_once(p, node)
     local wanted = build_probe_request(p, node)
     if wanted then

@@ -52,11 +52,6 @@ local function find_recipient(prefix)
     return result.out:match "^%S+@%S+"
 end
 
--- Returns true if the reply is about the recipient or its domain. Others are about the controller as a sender.
-local function is_unknown_recipient(reply)
-    return reply:find "^%d+ [45]%.1%.[16] " ~= nil or reply:find "Relay access denied" ~= nil
-end
-
 local function check_recipient(prefix, options, node)
     local recipient = mail_address.complete(options.recipient or find_recipient(prefix), node.address)
     if not recipient then
@@ -64,13 +59,13 @@ local function check_recipient(prefix, options, node)
     end
     local result = mail { proto = "smtp", host = node.address, port = options.port, recipient = recipient,
         timeout = 5, response_timeout = 30 }
-    local advice = { "on %s: see the mail log, and correct the table or the account; or set another recipient",
+    local advice = { "on %s: see the mail log, and remove the cause; or set another recipient",
         node.name }
     if result.failed and (result.code or 0) >= 400 then
         return false, ("%s: %s"):format(recipient, result.detail), advice
     elseif not result.ok then -- A cold standby does not answer. If another node does not, its SMTP probe fails.
         return "skipped", result.detail
-    elseif is_unknown_recipient(result.out) then
+    elseif result.refused or result.out:find "^450 4%.1%.[16] " then -- With soft_bounce, an unknown user is deferred.
         return false, ("%s is refused: %s"):format(recipient, result.out), advice
     elseif result.out:find "^[45]" then
         return "skipped", ("the controller may not send to %s: %s"):format(recipient, result.out)

@@ -79,7 +79,8 @@ local function has_recovered(list, i, node)
     if not is_quick then
         return false
     end
-    return list.host.run_probe(list.probes[name], node)
+    local passed, _, _, is_refused = list.host.run_probe(list.probes[name], node)
+    return passed and not is_refused
 end
 
 -- More services may fail during the restarts. Each is restarted once.

@@ -591,7 +591,7 @@ function from_base64(text) end
 ---@field truncated boolean  the output was truncated
 ---@field denied boolean  the node has answered, but refused the login or the command
 ---@field terminated boolean  the node terminated the command, up to a second before its timeout
----@field refused boolean for tcp: the host is reachable, but refused the connection
+---@field refused boolean the host is reachable, but refused the connection; with `ok`, an SMTP server refused the mail
 ---@field unreachable boolean  the connection has failed with an ICMP error, as some firewalls send
 
 --- The keys of `exec`.

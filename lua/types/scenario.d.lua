@@ -260,7 +260,19 @@ function slow_service(node, service) end
 ---@return ScenarioAction
 function break_service(node, service) end
 
---- Makes a crashed, hung, jammed, slow or broken service work again, and ends `crash_loop`.
+--- Makes a mail server refuse all mail, as with a dead milter, even after a restart.
+---@param node string
+---@param service? string
+---@return ScenarioAction
+function refuse_mail(node, service) end
+
+--- Makes a mail server defer only the controller's mail.
+---@param node string
+---@param service? string
+---@return ScenarioAction
+function greylist(node, service) end
+
+--- Makes a crashed or faulty service work again, and ends `crash_loop`.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction

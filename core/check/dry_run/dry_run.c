@@ -182,7 +182,7 @@ static bool has_lasting_fault(const struct scenario *scenario)
         enum sim_fault_kind kind = action->fault.kind;
         bool lasts = kind == SIM_JAM_SERVICE || kind == SIM_SLOW_SERVICE ||
                      kind == SIM_BREAK_SERVICE || kind == SIM_CRASH_LOOP ||
-                     kind == SIM_LOSE_BACKEND;
+                     kind == SIM_LOSE_BACKEND || kind == SIM_REFUSE_MAIL;
 
         if (action->kind == SCENARIO_FAULT && lasts) {
             return true;

@@ -366,6 +366,10 @@ bool quiet_skips_run(const struct schedule_slot *slot);
  * has measured a new value. */
 void quiet_track_value(struct schedule_slot *slot, double value);
 
+/* refusal.c: sets the outcome of an SMTP probe whose server has answered with a refusal. */
+void refusal_judge(
+    struct schedule_slot *slot, const struct world_result *result, struct policy_result *seen);
+
 /* tripwire.c: watches for the service's exit only while the probe passes on the active node. */
 void tripwire_update(struct schedule_slot *slot, enum group_outcome seen);
 

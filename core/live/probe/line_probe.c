@@ -174,6 +174,23 @@ static bool is_rate_limited(const char *banner)
             (strcasestr(banner, "too many") != NULL || strcasestr(banner, "busy") != NULL));
 }
 
+/* Returns true if a refusal may apply to this client alone, or to one mailbox: greylisting, a rate
+ * limit, an access rule, or a demand for a login (RFC 5321 4.2.2, RFC 4954 6, RFC 3463 X.2). */
+static bool is_client_limit(const char *reply)
+{
+    static const char *const phrases[] = {"greylist",     "graylist",       "too many",
+                                          "too much",     "rate limit",     "client host",
+                                          "helo command", "sender address", ": access denied"};
+
+    for (size_t i = 0; i < sizeof phrases / sizeof phrases[0]; i++) {
+        if (strcasestr(reply, phrases[i]) != NULL) {
+            return true;
+        }
+    }
+    return is_rate_limited(reply) || begins_with_any(reply, "450|452|530") ||
+           begins_with_any(reply + 3, " 4.2.| 5.2.");
+}
+
 static void save_reply_line(struct probe *probe, const char *line, size_t len)
 {
     len = len < sizeof probe->last ? len : sizeof probe->last - 1;
@@ -196,6 +213,20 @@ static void save_reply_code(struct probe *probe)
 
 /* ---- Running the protocol ---- */
 
+/* Adds to a result that passes whether the SMTP server has refused the mail. */
+static void describe_refusal(const struct probe *probe, struct world_result *result)
+{
+    static char text[LINE_MAX_BYTES];
+
+    if (probe->code >= WORLD_MAIL_REFUSAL) {
+        result->refused = !is_client_limit(probe->last);
+        result->detail = text;
+        snprintf(
+            text, sizeof text, "takes no mail%s: \"%.200s\"",
+            result->refused ? "" : " from the controller", probe->last);
+    }
+}
+
 static void report_success(struct probe *probe)
 {
     struct world_result result = {
@@ -207,6 +238,7 @@ static void report_success(struct probe *probe)
         .out_len = strlen(probe->last),
     };
 
+    describe_refusal(probe, &result);
     live_request_end(&probe->head, &result);
 }
 
@@ -338,6 +370,8 @@ static bool handle_reply(struct probe *probe)
             &probe->head, WORLD_FAIL, probe->code, "takes no mail: \"%.200s\"", probe->last);
     } else if (step == smtp_steps && is_rate_limited(probe->line)) {
         report_success(probe);
+    } else if (step == &smtp_steps[SMTP_PIPELINED] && probe->code >= WORLD_MAIL_REFUSAL) {
+        report_success(probe); /* The reply to RCPT would only say that MAIL is missing. */
     } else if (expected && next == 0) {
         probe->quit_answered = true;
         report_success(probe);
@@ -613,6 +647,7 @@ static void on_timeout(struct live_request *request, struct world_result *result
         result->outcome = WORLD_OK;
         result->latency_us = probe->latency_us;
         snprintf(text, sizeof text, "%s (no reply to the closing commands)", probe->banner);
+        describe_refusal(probe, result);
     } else if (probe->banner[0] != 0) {
         snprintf(
             text, sizeof text, "no further reply within %.6g s; last answer \"%.200s\"", seconds,

@@ -106,7 +106,7 @@ static bool gets_redirect(
 
 static json_t *probe_to_json(
     const struct moment *moment, const struct group_probe_rules *rules,
-    const struct group_health *health)
+    const struct world_request *request, const struct group_health *health)
 {
     json_t *probe = json_object();
 
@@ -118,7 +118,7 @@ static json_t *probe_to_json(
     if (health->warning || health->misfit) {
         set_boolean(probe, "warning", true);
     }
-    if (health->misfit) {
+    if (health->misfit && request->kind == WORLD_HTTP) {
         set_boolean(probe, "misfit", true);
     }
     if (health->since_ms != 0) {
@@ -291,7 +291,9 @@ static json_t *node_to_json(
     set_member(object, "boot_id", status_json_text(node->status.boot_id));
     set_boolean(object, "replaced", node->identity.stranger);
     for (i = 0; i < group->rules.n_probes; i++) {
-        json_t *probe = probe_to_json(moment, &group->rules.probe[i], &node->health.probe[i]);
+        const struct policy_table *table = policy_definition(controller_policy(controller));
+        json_t *probe = probe_to_json(
+            moment, &group->rules.probe[i], &table->probe[i].request, &node->health.probe[i]);
 
         set_member(probe, "tests", probe_text_to_json(controller_policy(controller), i));
         if (index == group->owner && gets_redirect(controller, &node->health.probe[i], i)) {

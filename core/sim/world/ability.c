@@ -183,7 +183,7 @@ static void assess_control(const struct sim *sim, const struct sim_resource *r, 
 {
     bool resists = r->keeps_up || r->survives_kill || r->outside;
     bool fails_to_start = r->keeps_down || r->uninstalled || r->loops || !sim_is_replica_current(r);
-    bool stays_broken = r->jammed || r->broken || r->slow || r->lacks_backend;
+    bool stays_broken = r->jammed || r->broken || r->refuses_mail || r->slow || r->lacks_backend;
     bool needs_restart = r->hung || r->missed_backend;
 
     if (resists && !sim_is_resource_stopped(r)) {

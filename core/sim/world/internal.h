@@ -71,6 +71,8 @@ enum event_end {
     END_STATUS,      /* the request got an HTTP response, whose status is in `code` */
     END_REFUSED,     /* no service listens on the port */
     END_BROKEN,      /* the service responds with an error */
+    END_NO_MAIL,     /* a mail server answers, and refuses the mail */
+    END_GREYLISTED,  /* a mail server answers, and defers this client's mail */
     END_CLOSED,      /* the service closed a connection that was held open */
     END_NO_RESPONSE, /* no response before the deadline */
     END_TIMEOUT,     /* the request timed out */

@@ -114,6 +114,8 @@ enum sim_fault_kind {
     SIM_SLOW_SERVICE,      /* a service responds SIM_SLOW_SERVICE_MS late, even after a restart */
     SIM_JAM_SERVICE,       /* like SIM_HANG_SERVICE, but a restart does not help */
     SIM_BREAK_SERVICE,     /* a service responds with errors, even after a restart */
+    SIM_REFUSE_MAIL,       /* a mail server refuses all mail, without naming a fault of its own */
+    SIM_GREYLIST,          /* a mail server defers only the controller's mail */
     SIM_CRASH_LOOP,        /* a service crashes after each start, and systemd restarts it */
     SIM_TERMINATE_SERVICE, /* a service gets SIGTERM, and exits cleanly without a stop job */
     SIM_LOSE_DAEMON,       /* the daemon of an init script dies, and its unit stays active */
@@ -174,7 +176,7 @@ enum sim_fault_kind {
     SIM_RESTORE_STORE_LATE, /* etcd is back; leases that ran out meanwhile expire at once */
     SIM_ROLL_BACK_STORE,    /* etcd reverts to its state before ownership was last granted */
 };
-#define SIM_FAULTS          81
+#define SIM_FAULTS          83
 #define SIM_SLOW_SERVICE_MS 10000 /* typical delay if a name server is down */
 
 struct sim_fault {
@@ -268,7 +270,8 @@ enum sim_role {
 struct sim_resource {
     char name[SIM_NAME_MAX];
     bool up, hung;
-    bool slow, broken, jammed; /* injected service faults, which last until they are lifted */
+    bool slow, broken, jammed;    /* injected service faults, which last until they are lifted */
+    bool refuses_mail, greylists; /* likewise */
     bool lacks_backend, missed_backend; /* now; and when the service started */
     bool crashed;              /* down because of a fault; starts again when the fault is lifted */
     bool keeps_up, keeps_down; /* injected faults: the stop fails, or the start fails */
@@ -299,7 +302,7 @@ bool sim_is_resource_stopped(const struct sim_resource *resource);
 static inline bool sim_has_errors(const struct sim_resource *resource)
 {
     return resource->broken || resource->lacks_backend || resource->missed_backend ||
-           resource->warm_ms != 0;
+           resource->warm_ms != 0 || resource->refuses_mail;
 }
 
 /* False for a replicated disk whose copy on this node is stale, or may be stale. */

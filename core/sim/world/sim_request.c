@@ -85,8 +85,23 @@ void sim_request_connect(struct sim *sim, struct event *event)
 enum depth { /* how much a probe requires of the service */
     WANTS_CONNECTION = 0,
     WANTS_GREETING,
-    WANTS_WORK, /* the probe needs real work, such as accepting a recipient or rendering a page */
+    WANTS_WORK, /* the probe needs real work, such as rendering a page */
+    WANTS_MAIL, /* the work is to accept a recipient */
 };
+
+/* Applies the faults with which a mail server refuses mail, but reports no error of its own. */
+static void apply_mail_refusal(const struct sim *sim, struct event *event, int port)
+{
+    const struct sim_resource *server = ports_find_listener(sim, event->node, port);
+
+    if (server != NULL && server->refuses_mail) {
+        event->end = END_NO_MAIL;
+        event->code = 451;
+    } else if (server != NULL && server->greylists && event->end == END_ANSWERED) {
+        event->end = END_GREYLISTED;
+        event->code = 450;
+    }
+}
 
 static void start_port_probe(
     struct sim *sim, struct event *event, const char *host, size_t len, int port, enum depth depth,
@@ -119,13 +134,16 @@ static void start_port_probe(
         !connect_only) {
         bool slow, broken = ports_is_service_broken(sim, place - SIM_NODE, port, &slow);
 
-        event->end = (broken && depth == WANTS_WORK) || sim->node[place - SIM_NODE].disk_hangs
+        event->end = (broken && depth >= WANTS_WORK) || sim->node[place - SIM_NODE].disk_hangs
                          ? END_BROKEN
                          : END_ANSWERED;
         if (event->end == END_BROKEN) {
             const struct sim_node *at = &sim->node[place - SIM_NODE];
 
             event->code = at->disk_full || at->disk_hangs ? 452 : 451;
+        }
+        if (depth == WANTS_MAIL) {
+            apply_mail_refusal(sim, event, port);
         }
         if (slow) { /* the service has accepted the connection, so the longer timeout applies */
             delay_ms += SIM_SLOW_SERVICE_MS;
@@ -514,7 +532,7 @@ uint64_t sim_request_start(
     case WORLD_MAIL:
         start_port_probe(
             sim, event, request->u.mail.host, strlen(request->u.mail.host), request->u.mail.port,
-            request->u.mail.proto == WORLD_SMTP ? WANTS_WORK : WANTS_GREETING,
+            request->u.mail.proto == WORLD_SMTP ? WANTS_MAIL : WANTS_GREETING,
             request->response_timeout_ms);
         break;
     case WORLD_HTTP:

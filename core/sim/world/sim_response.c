@@ -20,6 +20,8 @@ static enum world_outcome event_outcome(const struct event *event)
         return event->code == 500 ? WORLD_FAIL : WORLD_OK; /* see start_http_request */
     case END_DONE:
     case END_ANSWERED:
+    case END_NO_MAIL:
+    case END_GREYLISTED:
     case END_CLOCK:
     case END_ADDRESS_PRESENT:
     case END_OK_TEXT:
@@ -76,6 +78,10 @@ static const char *format_detail(
     case END_BROKEN:
         return event->code == 451 ? "takes no mail: \"451 4.3.0 Temporary lookup failure\""
                                   : "takes no mail: \"452 4.3.1 Insufficient system storage\"";
+    case END_NO_MAIL:
+        return "takes no mail: \"451 4.7.1 Service unavailable - try again later\"";
+    case END_GREYLISTED:
+        return "takes no mail from the controller: \"450 4.2.0 Greylisted\"";
     case END_CLOSED:
         return "the other end closed the connection";
     case END_VETO:
@@ -181,7 +187,7 @@ static void complete_request(struct sim *sim, struct event *ending)
         result.outcome = event_outcome(&event);
         result.code = event.code;
         result.denied = event.end == END_LOGIN_DENIED;
-        result.refused = event.end == END_REFUSED;
+        result.refused = event.end == END_REFUSED || event.end == END_NO_MAIL;
         result.detail = format_detail(sim, &event, text, sizeof text);
         result.latency_us = (sim->now_ms - event.began_ms) * 1000;
         if (event.end == END_CLOCK) {

@@ -82,6 +82,8 @@ static const struct {
      {"shop runs on server02.", "A failback waits, because the check"}},
     {"shop", "at(30, reload { edit = 'add' }, refuse_start('server01', 'added.service'))", 40, 120,
      {"shop runs on server01.", "The new resource added.service does not start on server01"}},
+    {"postfix-cold", "at(60, refuse_mail 'server01')", 90, 120,
+     {PROBLEM("probe-warning", "server01"), "warns: takes no mail: \"451 4.7.1 Service unavailable"}},
     {"shop-stack", "at(30, pause()), at(60, crash_service('server01', 'shop.service'))", 70, 120,
      {"shop is DOWN on port", "shop.service"}},
     {"generic-address", "at(60, hide_ports 'server01')", 70, 120,

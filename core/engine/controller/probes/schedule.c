@@ -286,6 +286,10 @@ static void on_request_done(void *arg, uint64_t request, const struct world_resu
     if (result->code == WORLD_RATE_LIMITED) { /* rate limiting shows that the service works */
         seen.outcome = GROUP_OK;
     }
+    if (sent->kind == WORLD_MAIL && result->outcome == WORLD_OK &&
+        result->code >= WORLD_MAIL_REFUSAL) {
+        refusal_judge(slot, result, &seen);
+    }
     if (world_request_node(sent) != NULL) {
         policy_record_answer(slot->controller->policy, slot->node, result);
     } else if (sent->kind == WORLD_SSH) {

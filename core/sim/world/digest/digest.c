@@ -123,8 +123,9 @@ static uint64_t hash_node(uint64_t hash, const struct sim *sim, int at)
             (uint64_t)(resource->up | resource->hung << 1 | resource->crashed << 2 |
                        resource->keeps_up << 3 | resource->keeps_down << 4 | resource->slow << 5 |
                        resource->broken << 6 | resource->jammed << 7 |
-                       resource->lacks_backend << 8 | resource->missed_backend << 9) |
-                hash_ending(sim, at, resource) << 10);
+                       resource->lacks_backend << 8 | resource->missed_backend << 9 |
+                       resource->refuses_mail << 10 | resource->greylists << 11) |
+                hash_ending(sim, at, resource) << 12);
     }
     return digest_mix(hash, resources);
 }

@@ -31,6 +31,8 @@ static const struct sim_fault_definition rows[SIM_FAULTS] = {
     { SIM_SLOW_SERVICE, "slow_service", SIM_SHAPE_SERVICE, false, SIM_RECOVER_SERVICE, false, 0, 0 },
     { SIM_JAM_SERVICE, "jam_service", SIM_SHAPE_SERVICE, false, SIM_RECOVER_SERVICE, false, 0, 0 },
     { SIM_BREAK_SERVICE, "break_service", SIM_SHAPE_SERVICE, false, SIM_RECOVER_SERVICE, false, 0, 0 },
+    { SIM_REFUSE_MAIL, "refuse_mail", SIM_SHAPE_SERVICE, false, SIM_RECOVER_SERVICE, false, 0, 0 },
+    { SIM_GREYLIST, "greylist", SIM_SHAPE_SERVICE, false, SIM_RECOVER_SERVICE, false, 0, 0 },
     { SIM_CRASH_LOOP, "crash_loop", SIM_SHAPE_SERVICE, false, SIM_RECOVER_SERVICE, false, 0, 0 },
     { SIM_TERMINATE_SERVICE, "terminate_service", SIM_SHAPE_SERVICE, false, SIM_RECOVER_SERVICE, false, 0, 0 },
     { SIM_LOSE_DAEMON, "lose_daemon", SIM_SHAPE_SERVICE, false, SIM_RECOVER_SERVICE, false, 0, 0 },

@@ -174,8 +174,15 @@ static void apply_resource_fault(
     case SIM_BREAK_SERVICE:
         resource->broken = true;
         break;
+    case SIM_REFUSE_MAIL:
+        resource->refuses_mail = true;
+        break;
+    case SIM_GREYLIST:
+        resource->greylists = true;
+        break;
     case SIM_RECOVER_SERVICE:
         resource->hung = resource->slow = resource->broken = resource->jammed = false;
+        resource->refuses_mail = resource->greylists = false;
         resource->status_hangs = false;
         sim_request_close_connections(sim, node);
         if (crashed && sim->node[node].on) {

@@ -171,6 +171,8 @@ static const struct {
     [SIM_SLOW_SERVICE] = {"answers 10 s late", "", "answer 10 s late"},
     [SIM_JAM_SERVICE] = {"hangs, also after a restart", "", "hang, also after a restart"},
     [SIM_BREAK_SERVICE] = {"responds with errors", "", "respond with errors"},
+    [SIM_REFUSE_MAIL] = {"refuses all mail", "", "refuse all mail"},
+    [SIM_GREYLIST] = {"greylists the controller", "", "greylist the controller"},
     [SIM_CRASH_LOOP] = {"crashes after each start", "", "crash after each start"},
     [SIM_LOCK_PACKAGES] = {"", " runs a package manager for something else", NULL},
     [SIM_TERMINATE_SERVICE] = {"gets SIGTERM", "", "get SIGTERM"},

@@ -177,6 +177,9 @@ TEST(smtp_probe_sends_an_envelope_and_quits)
     ck_assert_int_eq(server.n_closed, 1);
 }
 
+#define LIMIT   "takes no mail from the controller: \""
+#define REFUSAL "takes no mail: \""
+
 /* Replies to MAIL FROM and RCPT TO, and the expected probe result. */
 static const struct envelope {
     const char *mail, *rcpt;
@@ -188,15 +191,19 @@ static const struct envelope {
     {"452 space shortage, please try later\r\n", NULL, WORLD_FAIL, "takes no mail: \"452 space"},
     {"250 Ok\r\n", "451 4.3.0 Temporary lookup failure\r\n", WORLD_FAIL,
      "takes no mail: \"451 4.3.0"},
-    {"530 5.7.0 Log in first\r\n", NULL, WORLD_OK, "220 mail.test ESMTP"},
-    {"250 Ok\r\n", "450 4.2.0 Greylisted\r\n", WORLD_OK, "220 mail.test ESMTP"},
-    {"250 Ok\r\n", "451 4.3.0 Greylisting in action\r\n", WORLD_OK, "220 mail.test ESMTP"},
-    {"250 Ok\r\n", "450 4.3.2 Service currently unavailable\r\n", WORLD_OK, "220 mail.test ESMTP"},
-    {"250 Ok\r\n", "452 4.2.2 Mailbox is full\r\n", WORLD_OK, "220 mail.test ESMTP"},
-    {"250 Ok\r\n", "550 5.1.1 User unknown\r\n", WORLD_OK, "220 mail.test ESMTP"},
+    {"530 5.7.0 Log in first\r\n", NULL, WORLD_OK, LIMIT "530 5.7.0"},
+    {"250 Ok\r\n", "450 4.2.0 Greylisted\r\n", WORLD_OK, LIMIT "450 4.2.0"},
+    {"250 Ok\r\n", "451 4.3.0 Greylisting in action\r\n", WORLD_OK, LIMIT "451 4.3.0"},
+    {"250 Ok\r\n", "450 4.3.2 Service currently unavailable\r\n", WORLD_OK, LIMIT "450 4.3.2"},
+    {"250 Ok\r\n", "452 4.2.2 Mailbox is full\r\n", WORLD_OK, LIMIT "452 4.2.2"},
+    {"450 4.7.1 Error: too much mail from 10.9.0.3\r\n", NULL, WORLD_OK, LIMIT "450 4.7.1"},
+    {"250 Ok\r\n", "554 5.7.1 Client host rejected: Access denied\r\n", WORLD_OK, LIMIT "554"},
+    {"451 4.7.1 Service unavailable - try again later\r\n", NULL, WORLD_OK, REFUSAL "451 4.7.1"},
+    {"250 Ok\r\n", "454 4.7.1 <a@b.test>: Relay access denied\r\n", WORLD_OK, REFUSAL "454 4.7.1"},
+    {"250 Ok\r\n", "550 5.1.1 User unknown\r\n", WORLD_OK, REFUSAL "550 5.1.1"},
 };
 
-TEST_EACH(a_server_that_has_no_room_for_mail_has_failed, 3 * COUNT(envelopes))
+TEST_EACH(a_refusal_is_reported_with_its_kind, 3 * COUNT(envelopes))
 {
     const struct envelope *envelope = &envelopes[_i / 3];
     struct server_script script = {
@@ -239,7 +246,7 @@ TEST(smtp_continues_over_tls_after_starttls)
 TEST(smtp_within_tls_from_the_start)
 {
     probe_scripted_server(&smtp_tls, WORLD_SMTP, WORLD_TLS, 10000);
-    expect_result(WORLD_OK, 530, "220 mail.test ESMTP");
+    expect_result(WORLD_OK, 530, LIMIT "530 5.7.0 Log in first\"");
     expect_commands("tls:EHLO|tls:MAIL FROM:<>|tls:QUIT|");
 }
 
@@ -262,7 +269,7 @@ TEST(certificate_is_verified_on_request)
     expect_detail(WORLD_FAIL, "certificate refused: ");
     request.u.mail.ca_file = certificate;
     fixture_run_request(&f, &request, &a);
-    expect_result(WORLD_OK, 530, "220 mail.test ESMTP");
+    expect_result(WORLD_OK, 530, LIMIT "530 5.7.0 Log in first\"");
     request.u.mail.host = "other.test";
     fixture_run_request(&f, &request, &a);
     expect_detail(WORLD_FAIL, "certificate refused: ");
@@ -542,5 +549,5 @@ TEST_EACH(a_rate_limit_on_this_client_is_no_failure, 2)
         .banner = "421 4.7.0 mail.test Error: too many connections\r\n", .then = SERVER_CLOSE};
 
     probe_scripted_server(&limited, WORLD_SMTP, _i == 0 ? WORLD_PLAIN : WORLD_STARTTLS, 10000);
-    expect_result(WORLD_OK, 421, "421 4.7.0 mail.test Error: too many connections");
+    expect_result(WORLD_OK, 421, LIMIT "421 4.7.0 mail.test Error: too many connections\"");
 }

@@ -1007,6 +1007,7 @@ TEST(every_fault_has_a_case)
         seen[sim_fault_definition(fault_cases[i].fault.kind)->lifted_by] = true;
     }
     seen[SIM_HIDE_PORTS] = true; /* tests/scenario/generic-address/firewall-hides-the-port.lua */
+    seen[SIM_REFUSE_MAIL] = seen[SIM_GREYLIST] = true; /* tests/scenario/hot */
     /* These are in tests/scenario/promises. */
     seen[SIM_UNPLUG] = seen[SIM_PLUG_IN] = seen[SIM_RESCUE] = true;
     seen[SIM_LOSE_CARRIER] = seen[SIM_RESTORE_CARRIER] = true;
@@ -1776,6 +1777,12 @@ static const struct text_case {
     {{.kind = SIM_BREAK_SERVICE, .place = NODE(1), .what = "postfix"},
      "break_service(\"server02\", \"postfix\")",
      "postfix on server02 responds with errors"},
+    {{.kind = SIM_REFUSE_MAIL, .place = NODE(1), .what = "postfix"},
+     "refuse_mail(\"server02\", \"postfix\")",
+     "postfix on server02 refuses all mail"},
+    {{.kind = SIM_GREYLIST, .place = NODE(1), .what = "postfix"},
+     "greylist(\"server02\", \"postfix\")",
+     "postfix on server02 greylists the controller"},
     {{.kind = SIM_CRASH_LOOP, .place = NODE(0), .what = "db"},
      "crash_loop(\"server01\", \"db\")",
      "db on server01 crashes after each start"},
