@@ -55,12 +55,13 @@ struct schedule_slot {
     /* While a probe is repeated rapidly: the outcome that the repeats are to confirm or refute.
      * GROUP_UNKNOWN: the probe runs at its usual interval. */
     enum group_outcome urgent;
-    bool asked;       /* the probe has run since its rapid repeats began */
-    uint64_t wire;    /* id of the request that watches for the service's exit; 0: none */
-    int64_t wire_ms;  /* when the watch for the service's exit was last started */
-    bool wire_failed; /* the watch for the service's exit could not start, which was logged */
-    double value;     /* the last value other than 0 that the probe has measured */
-    bool kept;        /* a status check result has been journaled */
+    bool asked;         /* the probe has run since its rapid repeats began */
+    uint64_t wire;      /* id of the request that watches for the service's exit; 0: none */
+    int64_t wire_ms;    /* when the watch for the service's exit was last started */
+    bool wire_failed;   /* the watch for the service's exit could not start, which was logged */
+    bool wire_released; /* the watch was ended because the current run is overdue */
+    double value;       /* the last value other than 0 that the probe has measured */
+    bool kept;          /* a status check result has been journaled */
     enum group_outcome journaled_outcome;
 };
 
@@ -372,6 +373,7 @@ void refusal_judge(
 
 /* tripwire.c: watches for the service's exit only while the probe passes on the active node. */
 void tripwire_update(struct schedule_slot *slot, enum group_outcome seen);
+void tripwire_release(struct schedule_slot *slot); /* ends the watch if the probe is overdue */
 
 /* witness.c: witness_update starts or cancels the witness after a probe. It returns true if the
  * witness's result replaces the probe's. */

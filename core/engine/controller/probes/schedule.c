@@ -495,6 +495,7 @@ static void on_probe_timer(void *arg, uint64_t request, const struct world_resul
         return;
     }
     schedule_next_run(slot);
+    tripwire_release(slot);
     if (!slot->busy && !is_probe_inactive(slot) && !quiet_skips_run(slot) &&
         world_now_ms(slot->controller->world) >= slot->resume_ms) {
         start_probe(slot, true);

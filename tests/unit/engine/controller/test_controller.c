@@ -342,6 +342,37 @@ static int count_tripwires(void)
     return count;
 }
 
+/* A reloaded service may start its new process only when the last old one has no client. */
+TEST(tripwire_is_closed_while_the_probe_waits_and_a_crash_is_still_noticed_at_once)
+{
+    start_with_tripwire();
+    inject_fault(SIM_HANG_SERVICE, SIM_NODE, SIM_NOWHERE);
+    sim_run_until(sim, 12100);
+    ck_assert_int_eq(count_tripwires(), 0);
+    bring_down_resource("service", true);
+    sim_run_until(sim, 12200);
+    assert_traced("server01 Active → Degraded: smtp failed 3/3");
+    tear_down();
+}
+
+TEST(tripwire_is_replaced_each_minute_without_a_gap)
+{
+    const struct schedule_slot *slot;
+    uint64_t first;
+
+    start_with_tripwire();
+    for (slot = controller->slot; slot->wire == 0;) {
+        slot++;
+    }
+    first = slot->wire;
+    while (sim->now_ms < 65000) {
+        sim_run_until(sim, sim->now_ms + 100);
+        ck_assert_uint_ne(slot->wire, 0);
+    }
+    ck_assert_uint_ne(slot->wire, first);
+    tear_down();
+}
+
 /* A stopping service waits for its clients, including an idle tripwire connection. */
 TEST(tripwire_is_closed_before_a_stop)
 {
