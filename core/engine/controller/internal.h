@@ -156,6 +156,7 @@ struct outage_tracker {
     struct outage_evidence evidence;
     int64_t served_ms;  /* since when the node serves; 0: none has since the start or a stop */
     int64_t running_ms; /* its last status in which all resources ran */
+    int64_t certain_ms; /* when it was last known to serve, if that is in doubt now; else 0 */
     int64_t tripped_ms; /* when a tripwire was last closed */
     int64_t opened_ms;  /* when the outage was noticed */
     uint32_t boot;      /* hash of the node's boot ID before the failure */

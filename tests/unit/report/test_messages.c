@@ -35,6 +35,12 @@ static const struct {
     {"at(60, bring_down('server01', 'address'))", {"* " FAILURE, "* " RESOLVED}},
     {"set { fence = 'hook' }, at(60, crash 'server01'), at(300, recover 'server01')",
      {"* " FAILURE, "* " RESOLVED "can't take over yet*"}},
+    {"set { fence = 'hook' }, at(60, cut('server01', 'controller'), cut('server01', 'client'))",
+     {"* " FAILURE "may be DOWN*", "* " FAILURE "(up to 5? s so far)*",
+      "* " RESOLVED "stopped answering*Outage: up to 5[1-3] s*"}},
+    {"set { fence = 'hook' }, at(60, cut('server01', 'controller')), at(80, restore_link('server01', 'controller')),"
+     "at(200, crash 'server01')",
+     {"* " FAILURE, "* " RESOLVED "none was seen*", "2?? " FAILURE, "* " RESOLVED "Outage: about ? s*"}},
     {"at(60, crash 'server01'), at(200, confirm_stopped 'server01')",
      {"* ACTION NEEDED*confirm-stopped*", "* " RESOLVED "Outage: about 2 min 2? s*"}},
     {"at(60, refuse_start 'server01', crash_service 'server01')",

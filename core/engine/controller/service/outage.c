@@ -10,6 +10,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define EXACT_MS     5000 /* with a less certain beginning, an outage is an upper bound */
 #define LAST_WORD_MS 1000 /* a server that dies may answer after a failed request was sent */
@@ -122,12 +123,35 @@ static bool gather_evidence(struct controller *c, int node)
     return has_failure;
 }
 
+/* Notes when the service was last known to work, as the headline turns to "may be DOWN". */
+static void track_doubt(struct controller *c, const struct controller_service *service)
+{
+    const struct group *g = c->group;
+    const struct group_node *n = &g->node[c->availability.server];
+
+    if (service->level == SERVICE_UP) {
+        c->outage.certain_ms = 0;
+    } else if (c->outage.certain_ms == 0 && !c->outage.evidence.is_stopped) {
+        c->outage.certain_ms = n->contact.heard_ms;
+        for (int i = 0; i < g->rules.n_probes; i++) {
+            const struct group_health *health = &n->health.probe[i];
+            bool has_just_failed = health->status == GROUP_FAIL && health->since_ms == g->now_ms;
+
+            if (has_just_failed && health->passed_ms != 0) {
+                c->outage.certain_ms = MIN(c->outage.certain_ms, health->passed_ms);
+            }
+        }
+    }
+}
+
 static void date_beginning(struct controller *c, int node)
 {
     struct outage_evidence *e = &c->outage.evidence;
     struct controller_outage *outage = &c->outage.last;
     const struct group_contact *contact = &c->group->node[node].contact;
-    int64_t tripped_ms = c->outage.tripped_ms;
+    int64_t tripped_ms = c->outage.tripped_ms, certain_ms = c->outage.certain_ms;
+    bool is_given_up =
+        c->group->move.kind == GROUP_MOVE_FAILOVER || !group_is_node_reachable(c->group, node);
 
     if (contact->silent != GROUP_NO && contact->heard_ms <= contact->since_ms) {
         add_source(e, contact->heard_ms, contact->since_ms);
@@ -139,8 +163,12 @@ static void date_beginning(struct controller *c, int node)
     if (tripped_ms <= e->failing_ms + LAST_WORD_MS && tripped_ms > e->working_ms) {
         e->working_ms = e->failing_ms = tripped_ms < e->failing_ms ? tripped_ms : e->failing_ms;
     }
-    e->working_ms = e->working_ms > c->outage.served_ms ? e->working_ms : c->outage.served_ms;
-    e->failing_ms = e->failing_ms > e->working_ms ? e->failing_ms : e->working_ms;
+    /* Clients may have been without the service for all the time in which that was in doubt. */
+    if (is_given_up && certain_ms != 0 && e->working_ms - certain_ms > EXACT_MS) {
+        e->working_ms = certain_ms;
+    }
+    e->working_ms = MAX(e->working_ms, c->outage.served_ms);
+    e->failing_ms = MAX(e->failing_ms, e->working_ms);
     if (e->failing_ms - e->working_ms > EXACT_MS) {
         outage->bound = OUTAGE_AT_MOST;
         outage->began_ms = e->working_ms;
@@ -389,6 +417,7 @@ static void watch_service(struct controller *c, const struct controller_service 
                     (service->level == SERVICE_IN_DOUBT && service_answers(c->group, node));
     struct outage_evidence *e = &c->outage.evidence;
 
+    track_doubt(c, service);
     /* A stop that hangs is no outage while clients are still answered. */
     if (e->is_stopped && answers_since(c, node, e->failing_ms + EXACT_MS)) {
         e->working_ms = e->failing_ms = c->group->now_ms;
