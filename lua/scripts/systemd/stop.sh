@@ -28,7 +28,11 @@ disconnect_orphans() (
     done
 ) >/dev/null 2>&1
 
+# systemd resumes a suspended process only after ExecStop, which may wait for that process.
+resume_processes() { signal_cgroup CONT; }
+
 revoke_permit_of "$1"
+(read_service "$1" resume_processes) 2>/dev/null
 disconnect_orphans "$1"
 error=$(stop_units -- "$1" 2>&1)
 code=$?

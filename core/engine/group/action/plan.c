@@ -101,6 +101,31 @@ static int find_first_ordered(const struct group *g)
     return g->restarts_addresses ? 0 : find_first_service(g) % g->rules.n_resources;
 }
 
+/* Returns true for a service that no probe shows to be working. */
+static bool may_hang(const struct group *g, int resource)
+{
+    const struct group_resource_rules *rules = &g->rules.resource[resource];
+
+    if (rules->address || rules->disk) {
+        return false;
+    }
+    return rules->probes == 0 || condition_has_failing_probe(g, g->operation.node, resource);
+}
+
+/* Returns the first resource that may cause the failure of `failed`. Once a repair has not helped,
+ * the retries leave the earlier resources alone. */
+static int find_deepest_cause(const struct group *g, int failed)
+{
+    int node = g->operation.node, first = failed;
+
+    if (condition_awaits_backend(g, node, failed) && !group_awaits_cure(g, node)) {
+        while (first > 0 && may_hang(g, first - 1)) {
+            first--;
+        }
+    }
+    return first;
+}
+
 /* Returns the first resource that a repair restarts. If no resource is at fault, the policy wants
  * the whole service restarted, unless the cause has passed since the repair began. */
 static int find_restart_resource(const struct group *g)
@@ -113,8 +138,10 @@ static int find_restart_resource(const struct group *g)
         has_recovered &=
             !(op->failed_probes >> i & 1) || g->node[op->node].health.probe[i].last == GROUP_OK;
     }
-    if (first == g->rules.n_resources && op->was_whole && g->node[op->node].status.whole &&
-        !has_recovered) {
+    if (first < g->rules.n_resources) {
+        return find_deepest_cause(g, first);
+    }
+    if (op->was_whole && g->node[op->node].status.whole && !has_recovered) {
         return find_first_service(g);
     }
     return first;

@@ -157,14 +157,33 @@ static bool restarts_requirement(const struct review *r)
     return rules->requirement && !rules->on_any;
 }
 
-/* A start without the share or the disk would wait for its timeout, although another node could
- * serve. */
+/* Returns a probe that has failed during a restart, of a resource that precedes the starting one;
+ * or -1. */
+static int find_failed_backend(const struct review *r)
+{
+    bool is_restart =
+        progress_has_operation(r->g, DECISION_REPAIR) && r->op->step.kind == GROUP_STEP_START;
+
+    for (int i = 0; is_restart && i < r->op->step.action; i++) {
+        int probe = condition_find_failed_probe(r->g, r->op->node, i);
+        bool has_failed = r->n->status.resource[i].condition.value == CONDITION_FAILED;
+
+        if (has_failed && probe >= 0 && (r->op->failed_probes >> probe & 1) == 0) {
+            return probe;
+        }
+    }
+    return -1;
+}
+
+/* A start without the share, the disk or a backend would wait for its timeout, although another
+ * node could serve. */
 static bool has_start_obstacle(struct review *r)
 {
     int probe = -1;
 
     if (r->starts) {
         probe = serving_find_start_obstacle(r->g, r->op->node);
+        probe = probe >= 0 ? probe : find_failed_backend(r);
     } else if (restarts_requirement(r) && standing_has_untried_target(r->g, r->op->node)) {
         probe = serving_find_server_fault(r->g, r->op->node);
     }

@@ -188,6 +188,8 @@ int condition_find_failed_probe(const struct group *g, int node, int resource);
 int condition_find_awaited_probe(const struct group *g, int node, int resource);
 /* Returns true if the latest run of one of the resource's probes has failed. */
 bool condition_has_failing_probe(const struct group *g, int node, int resource);
+/* Returns true if the resource's failed probe shows that it waits for another service. */
+bool condition_awaits_backend(const struct group *g, int node, int resource);
 /* Handles the first failure of a probe: requests a report. */
 void condition_track_probe(struct group *g, struct group_effects *fx, int node, int probe);
 /* Compares a report with the previous one, which must still be stored. */

@@ -53,6 +53,7 @@ static void read_resource(lua_State *L, int index, int i)
     rules->probes = read_probe_names(L, -1);
     lua_pop(L, 1);
     rules->address = table_get_bool(L, index, "address", false);
+    rules->disk = table_get_bool(L, index, "disk", false);
     rules->exclusive = table_get_bool(L, index, "exclusive", true);
     rules->stops_first = table_get_bool(L, index, "stops_first", false);
     table->resource[i].port = table_get_int(L, index, "port", 0, 0, 65535);

@@ -2,6 +2,9 @@
  * file writes a resource's history. */
 #include "engine/group/knowledge/internal.h"
 
+#define BAD_GATEWAY     502 /* RFC 9110, 15.6.3 */
+#define GATEWAY_TIMEOUT 504 /* RFC 9110, 15.6.5 */
+
 static bool is_required(const struct group *g, int resource)
 {
     return resource >= g->rules.n_resources;
@@ -70,6 +73,37 @@ bool condition_has_failing_probe(const struct group *g, int node, int resource)
         }
     }
     return false;
+}
+
+/* Returns true if the resource has answered a request that was sent at `since_ms` or later. */
+static bool has_answered_since(const struct group *g, int node, int resource, int64_t since_ms)
+{
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        const struct group_health *health = get_probe(g, node, resource, i);
+        bool has_passed = health != NULL && health->last == GROUP_OK;
+
+        if (has_passed && !g->rules.probe[i].only_connects && has_run_since(health, since_ms)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool condition_awaits_backend(const struct group *g, int node, int resource)
+{
+    int probe = condition_find_failed_probe(g, node, resource);
+
+    if (probe < 0 || g->rules.probe[probe].response_timeout_ms == 0) {
+        return false;
+    }
+
+    const struct group_health *health = &g->node[node].health.probe[probe];
+    int64_t took_ms = health->latency_us / 1000;
+
+    if (took_ms >= g->rules.probe[probe].response_timeout_ms) {
+        return has_answered_since(g, node, resource, health->seen_ms - took_ms);
+    }
+    return health->value == BAD_GATEWAY || health->value == GATEWAY_TIMEOUT;
 }
 
 int condition_find_awaited_probe(const struct group *g, int node, int resource)
