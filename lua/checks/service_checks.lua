@@ -250,10 +250,16 @@ local function find_deaf_standby(r, active)
     end
 end
 
+-- Returns true for a resource that serves only the group's other services, on the loopback. Waits.
+local function is_backend(services, active, r)
+    local sockets = r.listen == "local" and #services > 1 and list_sockets(active, { r })
+    return sockets and not tables.find(sockets, function(socket) return socket.port == r.port end)
+end
+
 local function check_address(services, active)
     local unknown
     for _, r in ipairs(services) do
-        local port = find_unreached_port(active, r)
+        local port = not is_backend(services, active, r) and find_unreached_port(active, r)
         if port == nil then
             unknown = r
         elseif port and not findings.is_accepted("address:" .. port) then

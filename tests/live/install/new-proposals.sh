@@ -71,6 +71,11 @@ check "a second --unit adds a unit" plans '<unit name="greeter.service" port="21
     --unit greeter --unit backend
 check "... the limits name UDP" has_said 'greeter.service fails on UDP port 2121'
 check "... and a unit without a probe" has_said 'backend.service hangs'
+check "a port on the loopback is probed on its server" plans \
+    '<unit name="backend.service" port="9000" listen="local" expect="HTTP/"/>' --unit greeter --unit backend --port 9000
+lab_each lab_on systemd-run -q --unit=store /opt/listen 127.0.0.1 6379
+check "... and is proposed if Baton knows its protocol" plans 'port="6379" listen="local"/>' --unit store
+lab_each lab_on systemctl stop store
 check "a companion can be declined" plans '/24"/> <unit name="postfix@-.service"' --unit postfix --with none
 check "a unit on a configured TCP port is not preselected" plans '/24"/> <unit name="nginx.service" port="8123"/>' --unit nginx
 check "... but named" has_said 'backend.service listens on 9000'

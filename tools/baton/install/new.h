@@ -265,6 +265,8 @@ void new_find_listener(
     const struct wizard *wizard, const struct new_unit *unit, int port,
     char address[INET6_ADDRSTRLEN]);
 bool new_is_at_floating(const struct wizard *wizard, const char *address);
+/* True if only its own server reaches the `address` of the running unit. */
+bool new_is_on_loopback(const struct wizard *wizard, const struct new_unit *unit);
 /* Sets the unit's `listen`. The floating address must be known. */
 bool new_choose_listen(struct wizard *wizard, struct new_unit *unit);
 /* Fails if the controller can't reach a port that it would probe at the server's address. */

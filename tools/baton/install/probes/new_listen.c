@@ -8,6 +8,7 @@
 
 #define CONNECT_S  5
 #define HTTPS_PORT 443
+#define LOOPBACK   "127.0.0.1"
 
 const struct new_server *new_find_instance(const struct wizard *wizard, const struct new_unit *unit)
 {
@@ -67,6 +68,8 @@ void new_find_listener(
         found = server->address;
     } else if (names_endpoint(server, unit, port, floating) || has_floating_site || will_bind) {
         found = floating;
+    } else if (found == NULL && new_has_property(server, "loopback", prefix)) {
+        found = LOOPBACK;
     } else if (is_anywhere || found == NULL) {
         found = server->address;
     }
@@ -80,21 +83,31 @@ bool new_is_at_floating(const struct wizard *wizard, const char *address)
     return strcmp(address, expect_floating(wizard, text)) == 0;
 }
 
+bool new_is_on_loopback(const struct wizard *wizard, const struct new_unit *unit)
+{
+    const struct new_server *server = new_find_instance(wizard, unit);
+
+    return server != NULL && strcmp(unit->address, LOOPBACK) == 0 &&
+           strcmp(server->address, LOOPBACK) != 0;
+}
+
 bool new_choose_listen(struct wizard *wizard, struct new_unit *unit)
 {
     const struct new_server *server = new_find_instance(wizard, unit);
 
     new_find_listener(wizard, unit, unit->port, unit->address);
+
+    bool is_at_other_address = server != NULL && strcmp(unit->address, server->address) != 0 &&
+                               new_server_has_ip(server, unit->address);
+
     if (unit->port != 0 && new_is_at_floating(wizard, unit->address)) {
         unit->listen = "floating";
-    } else if (
-        server != NULL && strcmp(unit->address, server->address) != 0 &&
-        new_server_has_ip(server, unit->address)) {
+    } else if (is_at_other_address || new_is_on_loopback(wizard, unit)) {
         if (unit->page[0] != '\0' && wizard->args->page != NULL) {
             return new_fail(
                 wizard, BATON_REFUSED,
-                "%s listens only on %s, where Baton requests no page. Give that address to "
-                "--servers, let the unit listen on the floating address, or use --page none",
+                "%s listens only on %s, where Baton requests no page. Let the unit listen on "
+                "the floating address or on the one in --servers, or use --page none",
                 unit->name, unit->address);
         }
         unit->listen = "local";

@@ -256,16 +256,22 @@ static bool set_page(struct wizard *wizard, const char *answer)
     return true;
 }
 
-/* Returns the first unit that speaks HTTP, else the first with a port, else the first. */
+/* Returns the first unit that speaks HTTP, else the first with a port, else the first. A port on
+ * the loopback does not count, because the controller requests the page. */
 static struct new_unit *find_web_unit(struct wizard *wizard)
 {
     struct new_unit *found = wizard->units;
 
     for (struct new_unit *unit = wizard->units; unit < wizard->units + wizard->n_units; unit++) {
+        bool has_found_port = found->port != 0 && !new_is_on_loopback(wizard, found);
+
+        if (new_is_on_loopback(wizard, unit)) {
+            continue;
+        }
         if (unit->speaks_http) {
             return unit;
         }
-        if (found->port == 0 && unit->port != 0) {
+        if (!has_found_port && unit->port != 0) {
             found = unit;
         }
     }
@@ -277,7 +283,7 @@ static void choose_tester(struct wizard *wizard, struct new_unit *unit)
 {
     const struct new_server *server = new_find_instance(wizard, unit);
 
-    if (server == NULL) {
+    if (server == NULL || new_is_on_loopback(wizard, unit)) {
         return;
     }
     unit->can_test_page = true;
@@ -310,8 +316,9 @@ bool new_prompt_page(struct wizard *wizard)
         proposal,
         set_page};
     struct new_unit *unit = find_web_unit(wizard);
+    bool has_site = unit->speaks_http && !new_is_on_loopback(wizard, unit);
 
-    if (question.given == NULL && !unit->speaks_http) {
+    if (question.given == NULL && !has_site) {
         return true;
     }
     choose_tester(wizard, unit);

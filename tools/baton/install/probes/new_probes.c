@@ -124,6 +124,21 @@ static int propose_port(const struct wizard *wizard, const struct new_unit *unit
     return best;
 }
 
+/* Returns a port on the loopback whose protocol Baton speaks, or 0. Any other may be for control.
+ */
+static int propose_loopback_port(const struct wizard *wizard, const struct new_unit *unit)
+{
+    for (int i = 0; i < N_SPOKEN; i++) {
+        char port[16];
+
+        snprintf(port, sizeof port, "%d", spoken_ports[i]);
+        if (new_rate_fact(wizard, unit->name, "loopback", port) != NEW_UNREPORTED) {
+            return spoken_ports[i];
+        }
+    }
+    return 0;
+}
+
 static bool set_port(struct wizard *wizard, const char *answer)
 {
     struct new_unit *unit = wizard->asked;
@@ -140,8 +155,9 @@ static bool assign_port(struct wizard *wizard, const char *port)
 {
     wizard->asked = NULL;
     for (struct new_unit *unit = wizard->units; unit < wizard->units + wizard->n_units; unit++) {
-        bool is_better = wizard->asked == NULL ||
-                         new_rate_fact(wizard, unit->name, "listens", port) != NEW_UNREPORTED;
+        bool listens = new_rate_fact(wizard, unit->name, "listens", port) != NEW_UNREPORTED ||
+                       new_rate_fact(wizard, unit->name, "loopback", port) != NEW_UNREPORTED;
+        bool is_better = wizard->asked == NULL || listens;
 
         if (is_better && !unit->is_port_chosen) {
             wizard->asked = unit;
@@ -169,6 +185,10 @@ static bool prompt_port(struct wizard *wizard, struct new_unit *unit)
         return true;
     }
     port = propose_port(wizard, unit, kind);
+    if (port == 0) {
+        kind = "loopback";
+        port = propose_loopback_port(wizard, unit);
+    }
     if (port != 0 && !new_is_sshd(unit->name)) { /* Baton's own login probes sshd. */
         snprintf(proposal, sizeof proposal, "%d", port);
     }
