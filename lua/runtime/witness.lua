@@ -250,8 +250,8 @@ local function replace_controller(list, p, request, node)
         local result, gap = probe_in_full(standby, host, port, p, request)
         local detail = ("port %d of %s answers %s"):format(port, host, standby.name)
         if result.ok and not answers(node) then
-            detail = ("%s, but Baton has lost %s, and can't restart or stop anything there"):format(detail, node.name)
-            return true, detail, is_real_answer(request, result) and ANSWERS_CLIENTS or nil
+            local value = is_real_answer(request, result) and ANSWERS_CLIENTS or nil
+            return true, detail .. ", but not the controller", value
         elseif result.ok and gap then
             return true, ("%s, but %s"):format(detail, gap)
         elseif result.ok then
