@@ -33,8 +33,10 @@ lab_on server01 systemctl stop records
 
 lab_on server02 mount --mkdir /dev/disk0 /srv/data
 check "a directory other than the disk's mount point is refused" refuses "is mounted on /srv/data on server02" --device /dev/disk0 --directory /mnt
+lab_on server01 install -D /dev/null /srv/data/own
 check "one server's word for the mount point is not enough" refuses "Answer with --directory" --device /dev/disk0 --take-over
-require "a service on a disk" new "${disk[@]}" --take-over --yes
+lab_on server01 rm /srv/data/own
+require "a service on a disk, if the other server has that directory empty" new --device /dev/disk0 --take-over --yes
 check "... starts where the disk is mounted" wait_for 30 lab_is_active server02
 check "... and moves" lab_baton failback --wait
 check "... with its disk" is_mounted server01

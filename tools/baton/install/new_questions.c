@@ -256,9 +256,11 @@ static bool prompt_disk(struct wizard *wizard)
     }
     /* Only one server has mounted the disk. Its word could put its files into another's /etc. */
     directory.suggestion = new_get_fact(wizard, "target", NEW_REPORTED);
-    if (directory.suggestion != NULL) {
+    if (directory.suggestion != NULL &&
+        new_rate_fact(wizard, NULL, "place", directory.suggestion) != NEW_AGREED) {
         return new_settle_dispute(wizard, &directory, NULL, "target", "the mount point");
     }
+    directory.fallback = directory.suggestion;
     return new_get_answer(wizard, &directory);
 }
 

@@ -146,6 +146,7 @@ const struct new_fact_kind new_linux_facts[] = {
     {"print_disk_facts", "system-id", {is_name}},
     {"print_disk_facts", "fstype", {is_file_system}},
     {"print_disk_facts", "target", {is_path}},
+    {"print_disk_facts", "place", {is_path}},
     {"print_disk_facts", "in-use", {is_name}},
     {"print_bounces", "bounces", {is_name}},
     {"test_self_fencing", "file-server", {is_plain}},

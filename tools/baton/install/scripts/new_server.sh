@@ -524,6 +524,9 @@ print_disk_facts() {
     fi
     blkid -p -u filesystem -o value -s TYPE "$readable" 2>/dev/null | sed 's/^/fstype /'
     findmnt -rn -o TARGET --source "$1" | sed 's/.*/target &\nin-use yes/'
+    # The directories in which a mount of this disk would hide nothing, and would give the system nothing to run.
+    { find /srv /mnt -mindepth 1 -maxdepth 1 -xdev -type d -empty 2>/dev/null; findmnt -rn -o TARGET --source "$1"; } |
+        sed -nE 's,^/(srv|mnt)/[[:alnum:]][[:alnum:]_.-]*$,place &,p'
 }
 
 # test_self_fencing SHARE SCRIPT: dry-runs the script that enables self-fencing, and prints any obstacle.
