@@ -62,7 +62,8 @@ active=$(find_active)
 standby=$([ "$active" = server01 ] && echo server02 || echo server01)
 on "$standby" "umount $DATA; mount --bind $LAB_SHARE/other $DATA"
 check "a move that comes before the next probe fails" not lab_baton failover --wait
-require "... and the service has its data" wait_for 30 eval 'has_data && [ "$(find_active)" = "$active" ]'
+# The share has just failed on all nodes, so no failover is allowed for two minutes, not even the way back.
+require "... and the service has its data" wait_for 150 eval 'has_data && [ "$(find_active)" = "$active" ]'
 check "Baton notices the new mount" wait_for 30 has_problem "does not see the data"
 check "a planned move is refused" not lab_baton failover
 lab_power_off "$active"
