@@ -238,7 +238,10 @@ local answered_in -- the last epoch in which the floating address has answered a
 
 -- An open port alone is no answer: the kernel accepts connections for a service that hangs.
 local function is_real_answer(request, result)
-    return (request.greeting or "") ~= "" or get_prompt(request) ~= "" or (result.out or "") ~= ""
+    local expects_greeting = (request.greeting or "") ~= ""
+    local expects_reply = get_prompt(request) ~= ""
+    local has_output = (result.out or "") ~= ""
+    return expects_greeting or expects_reply or has_output
 end
 
 -- Probes the floating address for a controller in another network. If it answers only on its own node, either that

@@ -201,8 +201,8 @@ bool group_is_witnessed(const struct group *group, int node);
 /* The value of a probe that has got a standby a real answer at the floating address, which the
  * controller has never reached. */
 #define GROUP_ANSWERS_CLIENTS 2
-/* Returns true for such a node that keeps the service for as long as that is so: there is no fence,
- * or a probe has that value. */
+/* Returns true if Baton leaves the service on an unreachable owner, because it answers another
+ * node. The group must have no fence, or a probe must have the value GROUP_ANSWERS_CLIENTS. */
 bool group_is_spared(const struct group *group, int node);
 /* Returns the name of a paused group that forbids an automatic fence of the node, or NULL. */
 const char *group_find_paused_neighbour(const struct group *group, int node);
