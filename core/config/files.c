@@ -1,7 +1,10 @@
 /* Resolves the paths in the configuration, and checks the files' owners and permissions. */
 #include "config/read.h"
 
+#include "base/bom.h"
 #include "base/text.h"
+#include "config/xml/xml.h"
+#include "system/input/text_file.h"
 
 #include <errno.h>
 #include <libgen.h>
@@ -59,6 +62,49 @@ bool files_check_permissions(
         report_add_error(report, BATON_INVALID, file, line, "%s: %s", what, why);
     }
     return good;
+}
+
+/* ssh reads its files itself, and would only report an unknown host or a refused login. */
+static const char *find_ssh_fault(const char *content, size_t len)
+{
+    static const char key_start[] = "-----BEGIN OPENSSH PRIVATE KEY-----";
+
+    if (bom_skip(content, &len) != content) {
+        return "begins with a byte order mark (BOM), which ssh can't read; save it as UTF-8 "
+               "without BOM";
+    }
+    if (strncmp(content, key_start, strlen(key_start)) != 0) {
+        return NULL;
+    }
+    if (strchr(content, '\r') != NULL) {
+        return "has Windows line endings (CRLF), which ssh can't read; save it with LF";
+    }
+    return content[len - 1] != '\n' ? "has no newline at its end, which ssh needs; add one" : NULL;
+}
+
+void files_check_text(
+    const struct reader *r, const xmlNode *node, const char *what, const char *path)
+{
+    struct text_file_options options = {
+        .max = XML_SIZE_MAX, .form = TEXT_FILE_VERBATIM, .as_owner = true};
+    struct text_file file;
+    const char *fault = NULL;
+    enum baton_err err;
+
+    if (r->config->is_copy || !report_add_checked_file(r->report, path)) {
+        return;
+    }
+    err = text_file_read(path, options, &file);
+    if (err == BATON_OK && xml_is_element(node, "ssh")) {
+        fault = find_ssh_fault(file.text, file.len);
+    } else if ((err == BATON_INVALID || err == BATON_LIMIT) && S_ISREG(file.status.st_mode)) {
+        fault = file.why;
+    }
+    if (fault != NULL) {
+        report_add_error(
+            r->report, BATON_INVALID, r->file, xml_line(node), "%s %s: %s", what, path, fault);
+    }
+    text_file_wipe(&file);
 }
 
 char *config_shipped_path(const char *name)

@@ -46,6 +46,11 @@ bool files_check_permissions(
     enum trust_rule rule, const char *what, const char *path, const char *file, int line,
     struct report *report);
 
+/* Reports a file that an attribute of `node` names, if the file's reader could not use its
+ * encoding. A file that can't be opened is left to files_check_permissions. */
+void files_check_text(
+    const struct reader *r, const xmlNode *node, const char *what, const char *path);
+
 /* Returns the path of a policy, relative to the configuration or among the shipped policies.
  * Reports an error if neither exists. */
 char *files_find_policy(const char *file, const char *policy, int line, struct report *report);

@@ -1,18 +1,15 @@
 #include "live/secret.h"
 
-#include "system/owner.h"
+#include "system/input/text_file.h"
 #include "system/trust.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <openssl/pkcs12.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
-#define REDACT_MIN 6 /* shortest partial secret that is redacted, in bytes */
+#define SECRET_FILE_MAX ((size_t)1 << 20)
+#define REDACT_MIN      6 /* shortest partial secret that is redacted, in bytes */
 
 static const char *find_file(const struct config *config, const char *name)
 {
@@ -24,60 +21,53 @@ static const char *find_file(const struct config *config, const char *name)
     return NULL;
 }
 
-static bool is_file_safe(int fd, const char *name, const char *file, char *why, size_t why_size)
+static bool is_file_safe(const char *file, const struct stat *info, struct baton_error *error)
 {
-    struct stat info;
-
-    if (fstat(fd, &info) != 0 || !S_ISREG(info.st_mode)) {
-        snprintf(why, why_size, "secret %.64s: %.200s is not a regular file", name, file);
+    if (!trust_accepts_uid(info->st_uid)) {
+        baton_fail(
+            error, BATON_INVALID, "%.200s belongs to user %u; chown it to root", file,
+            (unsigned)info->st_uid);
         return false;
     }
-    if (!trust_accepts_uid(info.st_uid)) {
-        snprintf(
-            why, why_size, "secret %.64s: %.200s belongs to user %u; chown it to root", name, file,
-            (unsigned)info.st_uid);
-        return false;
-    }
-    if ((info.st_mode & (trust_is_credential(file) ? 037 : 077)) != 0) {
-        snprintf(
-            why, why_size,
-            "secret %.64s: %.200s is accessible to other users (mode %04o); chmod 600", name, file,
-            (unsigned)info.st_mode & 07777);
+    if ((info->st_mode & (trust_is_credential(file) ? 037 : 077)) != 0) {
+        baton_fail(
+            error, BATON_INVALID, "%.200s is accessible to other users (mode %04o); chmod 600",
+            file, (unsigned)info->st_mode & 07777);
         return false;
     }
     return true;
 }
 
-/* Converts UTF-16 `bytes` (without the byte order mark) to UTF-8 in `out`. */
-static void decode_utf16(unsigned char *bytes, size_t len, bool little_endian, char *out)
+static bool read_first_line(
+    const char *path, bool is_stored, char out[SECRET_MAX + 1], struct baton_error *error)
 {
-    char *text;
+    struct text_file_options options = {
+        .max = SECRET_FILE_MAX, .as_owner = true, .allows_pipe = !is_stored};
+    struct text_file file;
+    enum baton_err err = text_file_read(path, options, &file);
+    size_t len = err == BATON_OK ? strcspn(file.text, "\r\n") : 0;
 
-    len -= len % 2;
-    for (size_t i = 0; little_endian && i < len; i += 2) {
-        unsigned char low = bytes[i];
-
-        bytes[i] = bytes[i + 1];
-        bytes[i + 1] = low;
+    if (err != BATON_OK) {
+        baton_fail(error, err, "%.200s: %s", path, file.why);
+    } else if (is_stored && !is_file_safe(path, &file.status, error)) {
+        err = BATON_INVALID;
+    } else if (len == 0) {
+        err = baton_fail(error, BATON_INVALID, "%.200s has no text in its first line", path);
+    } else if (len > SECRET_MAX) {
+        err = baton_fail(
+            error, BATON_LIMIT, "%.200s has more than %d bytes in its first line", path,
+            SECRET_MAX);
+    } else {
+        memcpy(out, file.text, len);
+        out[len] = '\0';
     }
-    text = len > 0 ? OPENSSL_uni2utf8(bytes, (int)len) : NULL;
-    snprintf(out, SECRET_MAX + 1, "%s", text != NULL ? text : "");
-    OPENSSL_clear_free(text, text != NULL ? strlen(text) : 0);
+    text_file_wipe(&file);
+    return err == BATON_OK;
 }
 
-bool secret_read_line(int fd, char out[SECRET_MAX + 1])
+bool secret_read_line(const char *path, char out[SECRET_MAX + 1], struct baton_error *error)
 {
-    unsigned char bytes[SECRET_MAX + 1] = {0};
-    ssize_t len = read(fd, bytes, SECRET_MAX);
-
-    if (memcmp(bytes, "\xff\xfe", 2) == 0 || memcmp(bytes, "\xfe\xff", 2) == 0) {
-        decode_utf16(bytes + 2, (size_t)len - 2, bytes[0] == 0xff, out);
-    } else {
-        snprintf(out, SECRET_MAX + 1, "%s", bytes + (memcmp(bytes, "\xef\xbb\xbf", 3) ? 0 : 3));
-    }
-    explicit_bzero(bytes, sizeof bytes);
-    out[strcspn(out, "\r\n")] = 0;
-    return out[0] != 0;
+    return read_first_line(path, false, out, error);
 }
 
 bool secret_read(
@@ -85,27 +75,17 @@ bool secret_read(
     size_t why_size)
 {
     const char *file = find_file(config, name);
-    int fd = file != NULL ? owner_open_file(file) : -1;
-    bool good = false;
+    struct baton_error error;
 
     if (file == NULL) {
         snprintf(why, why_size, "no secret %.64s in the configuration", name);
         return false;
     }
-    if (fd < 0) {
-        snprintf(why, why_size, "secret %.64s: %.200s: %s", name, file, strerror(errno));
+    if (!read_first_line(file, true, out, &error)) {
+        snprintf(why, why_size, "secret %.64s: %.400s", name, error.text);
         return false;
     }
-    if (!is_file_safe(fd, name, file, why, why_size)) {
-        goto out;
-    }
-    good = secret_read_line(fd, out);
-    if (!good) {
-        snprintf(why, why_size, "secret %.64s: %.200s has no text in its first line", name, file);
-    }
-out:
-    close(fd);
-    return good;
+    return true;
 }
 
 void secret_redact(char *text, size_t len, const char *secret)

@@ -17,9 +17,8 @@ bool secret_read(
     const struct config *config, const char *name, char out[SECRET_MAX + 1], char *why,
     size_t why_size);
 
-/* Reads the first line of an open file as UTF-8, and returns false if the line is empty. Accepts a
- * byte order mark, which Windows editors add, and UTF-16, which PowerShell writes. */
-bool secret_read_line(int fd, char out[SECRET_MAX + 1]);
+/* Reads the first line of a file or pipe that a command line names, whatever its permissions. */
+bool secret_read_line(const char *path, char out[SECRET_MAX + 1], struct baton_error *error);
 
 /* Overwrites each occurrence of `secret` in `text` with asterisks. A server or program may echo a
  * secret in an error or a debug page, which would then reach the log and the history. */

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "live/exec/hooks.h"
 #include "policy_loader/loader.h"
+#include "system/input/text_file.h"
 
 #include <dirent.h>
 #include <fnmatch.h>
@@ -228,20 +229,15 @@ static void copy_part(const char *text, regmatch_t part, char *copy, size_t size
 
 static int check_script(const char *path, hook_folders_mistake_fn *found, void *arg)
 {
-    char script[SCRIPT_MAX] = "", name[64], value[64];
-    FILE *file = fopen(path, "re");
+    char *script = text_file_load(path, (struct text_file_options){.max = SCRIPT_MAX}, NULL);
+    char name[64], value[64];
     int line = 1, count = 0;
     regmatch_t part[5];
     regex_t token; /* a comment, the end of a line, or a use */
 
-    if (file == NULL) {
-        return 0;
-    }
-    bool is_whole = fread(script, 1, sizeof script - 1, file) < sizeof script - 1;
-
-    fclose(file);
-    if (!is_whole || !matches(script, "^#!.*[/ ](ba|da)?sh( |$)") ||
+    if (script == NULL || !matches(script, "^#!.*[/ ](ba|da)?sh( |$)") ||
         regcomp(&token, "(^|[ \t])#.*|\n|" USE, REG_EXTENDED | REG_NEWLINE) != 0) {
+        free(script);
         return 0;
     }
     for (const char *at = script; regexec(&token, at, 5, part, 0) == 0; at += part[0].rm_eo) {
@@ -257,6 +253,7 @@ static int check_script(const char *path, hook_folders_mistake_fn *found, void *
         free(text);
     }
     regfree(&token);
+    free(script);
     return count;
 }
 

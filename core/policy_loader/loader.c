@@ -1,11 +1,10 @@
 #include "policy_loader/loader.h"
 
 #include "base/text.h"
+#include "system/input/text_file.h"
 #include "system/trust.h"
 
 #include <dirent.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,68 +15,27 @@
 
 /* ---- Files ---------------------------------------------------------------------------- */
 
-static enum baton_err check_file(
-    const char *file, const struct stat *status, struct baton_error *error)
+enum baton_err loader_read_file(
+    const char *file, char **text, size_t *len, struct baton_error *error)
 {
-    if (!S_ISREG(status->st_mode)) {
-        return baton_fail(error, BATON_INVALID, "%s: is not a regular file", file);
+    struct text_file content;
+    enum baton_err err =
+        text_file_read(file, (struct text_file_options){.max = LOADER_FILE_MAX}, &content);
+
+    if (err != BATON_OK) {
+        return baton_fail(error, err, "%s: %s", file, content.why);
     }
-    if ((status->st_mode & S_IWOTH) != 0) {
+    if ((content.status.st_mode & S_IWOTH) != 0) {
+        free(content.text);
         return baton_fail(
             error, BATON_INVALID,
             "%s: the file is world-writable (mode %04o), so any user could run commands on the "
             "nodes: chmod o-w %s",
-            file, (unsigned)status->st_mode & 07777, file);
+            file, (unsigned)content.status.st_mode & 07777, file);
     }
-    if (status->st_size > LOADER_FILE_MAX) {
-        return baton_fail(
-            error, BATON_LIMIT, "%s: the file has %lld bytes, but a policy may have at most %d",
-            file, (long long)status->st_size, LOADER_FILE_MAX);
-    }
+    *text = content.text;
+    *len = content.len;
     return BATON_OK;
-}
-
-/* Reads the whole file, and tries one byte more than `size` to detect a file that is growing. */
-static enum baton_err read_contents(
-    int fd, const char *file, size_t size, char **text, size_t *len, struct baton_error *error)
-{
-    char *buffer = malloc(size + 1);
-    size_t used = 0;
-    ssize_t n = 0;
-
-    while (used <= size && (n = read(fd, buffer + used, size + 1 - used)) > 0) {
-        used += (size_t)n;
-    }
-    if (n < 0 || used > size) {
-        free(buffer);
-        return baton_fail(
-            error, BATON_IO, "%s: %s", file,
-            n < 0 ? strerror(errno) : "the file changed while it was read");
-    }
-    buffer[used] = '\0';
-    *text = buffer;
-    *len = used;
-    return BATON_OK;
-}
-
-enum baton_err loader_read_file(
-    const char *file, char **text, size_t *len, struct baton_error *error)
-{
-    int fd = open(file, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-    struct stat status;
-    enum baton_err err;
-
-    if (fd < 0) {
-        return baton_fail(
-            error, errno == ENOENT ? BATON_NOT_FOUND : BATON_IO, "%s: %s", file, strerror(errno));
-    }
-    err = fstat(fd, &status) == 0 ? check_file(file, &status, error)
-                                  : baton_fail(error, BATON_IO, "%s: %s", file, strerror(errno));
-    if (err == BATON_OK) {
-        err = read_contents(fd, file, (size_t)status.st_size, text, len, error);
-    }
-    close(fd);
-    return err;
 }
 
 static enum baton_err read_trusted_file(

@@ -1,7 +1,7 @@
 #include "system/certificate.h"
 
 #include "base/base64.h"
-#include "system/owner.h"
+#include "system/input/text_file.h"
 #include "system/replace.h"
 
 #include <errno.h>
@@ -32,23 +32,19 @@ int64_t certificate_expiry_ms(const X509 *certificate)
                : 0;
 }
 
-/* Opens `file` for reading. Returns NULL on failure, or if it is not a regular file. */
-static FILE *open_regular_file(const char *file)
+/* Reads a file for OpenSSL or a scanner, which ignore the text around a certificate. */
+static bool read_bytes(const char *path, struct text_file *file)
 {
-    int fd = owner_open_file(file);
-    struct stat st;
-    FILE *from = fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) ? fdopen(fd, "r") : NULL;
+    struct text_file_options options = {
+        .max = CERTIFICATE_FILE_MAX, .form = TEXT_FILE_BYTES, .as_owner = true};
 
-    if (from == NULL && fd >= 0) {
-        close(fd);
-    }
-    return from;
+    return text_file_read(path, options, file) == BATON_OK;
 }
 
 int64_t certificate_pem_expiry(const char *file)
 {
-    FILE *stream = open_regular_file(file);
-    BIO *from = stream != NULL ? BIO_new_fp(stream, BIO_CLOSE) : NULL;
+    struct text_file pem;
+    BIO *from = read_bytes(file, &pem) ? BIO_new_mem_buf(pem.text, (int)pem.len) : NULL;
     int64_t first_ms = 0;
     int count = 0;
     X509 *one;
@@ -61,6 +57,7 @@ int64_t certificate_pem_expiry(const char *file)
         X509_free(one);
     }
     BIO_free(from);
+    text_file_wipe(&pem); /* The file may also hold the key. */
     ERR_clear_error(); /* OpenSSL queues EOF as an error, which the next TLS call would report. */
     return count <= CHAIN_MAX ? first_ms : 0;
 }
@@ -111,18 +108,20 @@ static int count_key_fields(const char *type)
 
 int64_t certificate_ssh_expiry(const char *file)
 {
-    FILE *from = open_regular_file(file);
+    struct text_file from;
     char type[64], text[16384], *data = NULL;
     struct ssh_blob blob = {0};
     uint64_t before;
 
-    if (from == NULL) {
+    if (!read_bytes(file, &from)) {
         return 0;
     }
-    if (fscanf(from, "%63s %16383s", type, text) == 2 && count_key_fields(type) > 0) {
+    const char *line = from.text;
+
+    if (sscanf(line, "%63s %16383s", type, text) == 2 && count_key_fields(type) > 0) {
         data = base64_decode(text, &blob.len);
     }
-    fclose(from);
+    free(from.text);
     if (data == NULL) {
         return 0;
     }

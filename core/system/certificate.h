@@ -6,6 +6,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define CERTIFICATE_FILE_MAX ((size_t)16 << 20)
+
 /* Returns the expiry time of `certificate`, or 0 if the date can't be parsed. */
 int64_t certificate_expiry_ms(const X509 *certificate);
 

@@ -8,7 +8,8 @@
 #include "baton/cli/context.h"
 #include "baton/cli/preflight_run.h"
 #include "baton/cli/xml_edit.h"
-#include "system/owner.h"
+#include "config/xml/xml.h"
+#include "system/input/text_file.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -16,34 +17,19 @@
 #define RELOAD_MS 120000
 #define STATUS_MS 10000
 
-/* Returns the malloc'd text of the file, or NULL. */
-static char *read_text(const char *path)
-{
-    int fd = owner_open_file(path);
-    FILE *file = fd >= 0 ? fdopen(fd, "r") : NULL;
-    char *text = NULL;
-    size_t size = 0;
-
-    if (file == NULL) {
-        return NULL;
-    }
-    if (getdelim(&text, &size, '\0', file) < 0 || !feof(file)) {
-        free(text);
-        text = NULL;
-    }
-    fclose(file);
-    return text;
-}
-
 /* Sets the group's attribute `awaits`, or with NULL removes it. */
 static bool write_awaits(const struct setup *setup, const char *value)
 {
     const struct config_group *group = setup->group;
-    char *text = read_text(group->file);
+    struct text_file_options options = {
+        .max = XML_SIZE_MAX, .form = TEXT_FILE_VERBATIM, .as_owner = true};
+    struct baton_error error;
+    char *text = text_file_load(group->file, options, &error);
     struct xml_span element;
     bool ok = false;
 
     if (text == NULL) {
+        setup_print_note(setup, "%s", error.text);
         return false;
     }
     element = xml_edit_find(text, (struct xml_span){0, SIZE_MAX}, "group", "name", group->name);

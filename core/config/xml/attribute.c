@@ -170,6 +170,9 @@ char *attribute_get_trusted_path(
     if (path != NULL) {
         snprintf(what, sizeof what, "<%s>: %s", node->name, name);
         files_check_permissions(rule, what, path, r->file, xml_line(node), r->report);
+        if (strcmp(name, "keytab") != 0) { /* the only binary file */
+            files_check_text(r, node, what, path);
+        }
     }
     return path;
 }

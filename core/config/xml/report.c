@@ -1,6 +1,7 @@
 #include "config/xml/report.h"
 
 #include <assert.h>
+#include <search.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -81,8 +82,23 @@ enum baton_err report_join_errors(struct report *report, struct baton_error *err
     return baton_fail(error, report->code, "%s", all);
 }
 
+static int compare_paths(const void *one, const void *other)
+{
+    return strcmp(one, other);
+}
+
+bool report_add_checked_file(struct report *report, const char *path)
+{
+    if (tfind(path, &report->checked_files, compare_paths) != NULL) {
+        return false;
+    }
+    tsearch(strdup(path), &report->checked_files, compare_paths);
+    return true;
+}
+
 void report_fini(struct report *report)
 {
+    tdestroy(report->checked_files, free);
     for (int i = 0; i < report->count; i++) {
         free(report->item[i].file);
         free(report->item[i].text);

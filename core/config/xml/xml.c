@@ -1,15 +1,12 @@
 #include "config/xml/xml.h"
 
 #include "base/text.h"
+#include "system/input/text_file.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <libxml/parser.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 /* State for the parser's callbacks, stored in the parser context's `_private`. */
 struct reading {
@@ -102,55 +99,23 @@ xmlDoc *xml_parse(const char *text, size_t len, const char *file, struct report 
     return doc;
 }
 
-static char *read_whole_file(int fd, const char *file, size_t *len, struct report *report)
+/* libxml2 decodes the file, as XML names its own encoding. */
+xmlDoc *xml_parse_file(const char *file, struct report *report)
 {
-    char *text = malloc(XML_SIZE_MAX + 1);
-    ssize_t got = 0;
+    struct text_file_options options = {.max = XML_SIZE_MAX, .form = TEXT_FILE_BYTES};
+    struct text_file content;
+    enum baton_err err = text_file_read(file, options, &content);
+    xmlDoc *doc = NULL;
 
-    *len = 0;
-    while (*len <= XML_SIZE_MAX && (got = read(fd, text + *len, XML_SIZE_MAX + 1 - *len)) > 0) {
-        *len += (size_t)got;
-    }
-    if (got < 0) {
-        report_add_error(report, BATON_IO, file, 0, "can't be read: %s", strerror(errno));
-    } else if (*len > XML_SIZE_MAX) {
-        report_add_error(
-            report, BATON_LIMIT, file, 0,
-            "the file is larger than 16 MiB: this is not a Baton configuration");
-    } else if (*len == 0) {
+    if (err != BATON_OK) {
+        report_add_error(report, err, file, 0, "%s", content.why);
+    } else if (content.len == 0) {
         report_add_error(
             report, BATON_INVALID, file, 0, "the file is empty; is it still being written?");
     } else {
-        return text;
+        doc = xml_parse(content.text, content.len, file, report);
     }
-    free(text);
-    return NULL;
-}
-
-xmlDoc *xml_parse_file(const char *file, struct report *report)
-{
-    xmlDoc *doc = NULL;
-    struct stat st;
-    char *text;
-    size_t len;
-    /* O_NONBLOCK: opening a FIFO must not block */
-    int fd = open(file, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-
-    if (fd < 0) {
-        report_add_error(
-            report, errno == ENOENT ? BATON_NOT_FOUND : BATON_IO, file, 0,
-            "can't be opened: %s; check the path and its permissions", strerror(errno));
-        return NULL;
-    }
-    if (fstat(fd, &st) != 0 || !S_ISREG(st.st_mode)) {
-        report_add_error(
-            report, BATON_INVALID, file, 0, "is %s; name the XML file",
-            S_ISDIR(st.st_mode) ? "a directory" : "not a regular file");
-    } else if ((text = read_whole_file(fd, file, &len, report)) != NULL) {
-        doc = xml_parse(text, len, file, report);
-        free(text);
-    }
-    close(fd);
+    free(content.text);
     return doc;
 }
 

@@ -331,7 +331,7 @@ struct notifier *notifier_new(struct daemon *daemon)
 
     n->daemon = daemon;
     n->file = text_format_alloc("%s/" STATE_FILE, daemon->config->config->state_directory);
-    state = json_load_file(n->file, 0, NULL);
+    state = json_file_load(n->file);
     problems = json_object_get(state, "problems");
     queues = json_object_get(state, "queues");
     n->problems = json_is_object(problems) ? json_incref(problems) : json_object();

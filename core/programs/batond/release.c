@@ -232,7 +232,7 @@ static enum baton_err run_copy(
 void release_removed_groups(struct daemon *daemon)
 {
     char *file = text_format_alloc("%s/" COPY_FILE, daemon->config->config->state_directory);
-    json_t *copy = is_sole_controller(daemon) ? json_load_file(file, 0, NULL) : NULL;
+    json_t *copy = is_sole_controller(daemon) ? json_file_load(file) : NULL;
     struct baton_error error = {0};
     const char *removed = NULL;
     const json_t *name;

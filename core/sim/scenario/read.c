@@ -1,6 +1,5 @@
 /* Reads a scenario file: runs it in a sandboxed Lua state with the functions of language.lua, and
  * copies the result into C. Any function here that takes a lua_State may raise a Lua error. */
-#include "base/bom.h"
 #include "base/embed.h"
 #include "base/memory.h"
 #include "base/text.h"
@@ -443,7 +442,7 @@ enum baton_err scenario_read(
     enum baton_err err = BATON_OK;
     int status;
 
-    reader.text = bom_skip(text, &reader.len);
+    reader.text = text;
     reader.L = lua_newstate(allocate, &reader);
     assert(reader.L != NULL); /* a new state takes far less than MEMORY_MAX */
     lua_pushcfunction(reader.L, run_scenario_file);

@@ -17,8 +17,8 @@ cat >>"$work/baton.xml" <<END
 END
 echo '<f><IsEnabled>False</IsEnabled><FailoverIPAddress/><SharedSystemFilesPath/></f>' >"$work/off.xml"
 cp "$work"/policies/*.lua "$work/"
-password=$work/utf16
-{ printf '\xff\xfe' && printf 'pa ss"w\r\n' | iconv -t UTF-16LE; } >"$password"
+password=$work/crlf
+printf 'pa ss"w\r\n' >"$password"
 printf '\xef\xbb\xbf%s\r\n' "$(cat "$work/share.secret")" >"$work/bom"
 share_login=(--share-user 'NAS01\mail' --share-password-file "$work/bom")
 

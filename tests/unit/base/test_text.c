@@ -126,7 +126,7 @@ TEST(a_file_that_is_too_long_is_not_read)
     fflush(file);
     rewind(file);
     ck_assert_ptr_null(json_file_read(fileno(file), 8, &why));
-    ck_assert_str_eq(why.text, "not a regular file, or larger than 8 bytes");
+    ck_assert_str_eq(why.text, "is larger than 8 bytes; is it the right file?");
     list = json_file_read(fileno(file), 9, &why);
     ck_assert_uint_eq(json_array_size(list), 1);
     json_decref(list);

@@ -500,7 +500,7 @@ TEST(unusable_configuration_files_are_reported)
     char *big = malloc((16 << 20) + 10);
 
     ck_assert_int_eq(config_load(get_path("gone.xml"), &config, &load_error), BATON_NOT_FOUND);
-    expect_error("gone.xml: can't be opened");
+    expect_error("gone.xml: can't be read");
     ck_assert_int_eq(config_load(directory, &config, &load_error), BATON_INVALID);
     expect_error("is a directory");
     ck_assert_int_eq(load_config(""), BATON_INVALID);
@@ -868,7 +868,7 @@ TEST(a_bad_failover_config_is_named_with_its_line)
     write_failover_config("<f>");
     expect_refused(FAILOVER, 0, "failoverConfig.xml:1: not well-formed");
     unlink(get_path("failoverConfig.xml"));
-    expect_refused(FAILOVER, 0, "failoverConfig.xml: can't be opened");
+    expect_refused(FAILOVER, 0, "failoverConfig.xml: can't be read");
 }
 
 TEST(a_failover_config_can_be_read_by_itself)
@@ -953,4 +953,36 @@ TEST(the_schema_refuses_what_no_other_check_explains)
 {
     expect_refused(
         GROUP(POLICY "<fence kind='a b'/>" NODES), 0, "not valid according to the schema: ");
+}
+
+#define BYTES(text) text, sizeof(text) - 1
+#define KEY         "-----BEGIN OPENSSH PRIVATE KEY-----"
+#define WITH_SSH(attribute)                                                                        \
+    GROUP(POLICY NODES "<node name='c' address='192.0.2.3' priority='3'><ssh " attribute           \
+                       "='saved'/></node>\n")
+
+static const struct {
+    const char *xml, *bytes;
+    size_t len;
+    const char *cause; /* NULL: the file is accepted */
+} named_files[] = {
+    {TOP("<secret name='a' file='saved'/>\n"), BYTES("\xef\xbb\xbfx\r\n"), NULL},
+    {TOP("<secret name='a' file='saved'/>\n"), BYTES("\xff\xfex\0"), "saved: is UTF-16"},
+    {WITH_SSH("known-hosts"), BYTES("c ssh-ed25519 AAAA\r\n"), NULL},
+    {WITH_SSH("known-hosts"), BYTES("\xef\xbb\xbf[c]:2 ssh-ed25519 AAAA\n"), "(BOM)"},
+    {WITH_SSH("known-hosts"), BYTES("c\0 \0"), "saved: is UTF-16"},
+    {WITH_SSH("identity"), BYTES(KEY "\nAAAA\n"), NULL},
+    {WITH_SSH("identity"), BYTES(KEY "\r\nAAAA\r\n"), "(CRLF)"},
+    {WITH_SSH("identity"), BYTES(KEY "\nAAAA"), "has no newline at its end"},
+};
+
+TEST_EACH(a_named_file_that_its_reader_can_not_use_is_reported, COUNT(named_files))
+{
+    write_file("saved", named_files[_i].bytes, named_files[_i].len, 0600);
+    if (named_files[_i].cause == NULL) {
+        expect_loads(named_files[_i].xml);
+    } else {
+        ck_assert_int_eq(load_config(named_files[_i].xml), BATON_INVALID);
+        expect_error(named_files[_i].cause);
+    }
 }

@@ -147,13 +147,13 @@ TEST(group_writable_policy_is_refused_if_it_will_be_executed)
 TEST(a_file_that_is_missing_special_or_too_large_is_refused)
 {
     unlink(file);
-    assert_refused(BATON_NOT_FOUND, "policy.lua: No such file");
+    assert_refused(BATON_NOT_FOUND, "policy.lua: can't be read: No such file");
     ck_assert_int_eq(mkfifo(file, 0600), 0);
     assert_refused(BATON_INVALID, "not a regular file");
     unlink(file);
     write_file("policy.lua", "", 0644);
     ck_assert_int_eq(truncate(file, LOADER_FILE_MAX + 1), 0);
-    assert_refused(BATON_LIMIT, "at most");
+    assert_refused(BATON_LIMIT, "larger than 1 MiB");
 }
 
 TEST(a_module_is_only_a_plain_name)

@@ -4,7 +4,9 @@
 #include "base/text.h"
 #include "config/config.h"
 #include "live/node/node_script.h"
+#include "policy_loader/loader.h"
 #include "preflight.h"
+#include "system/input/text_file.h"
 
 #include <errno.h>
 #include <glob.h>
@@ -15,39 +17,41 @@
 
 EMBED_TEXT(windows_check_ps1, BATON_WINDOWS_CHECK_PS1);
 
-/* Copies a stream into a PowerShell string literal, and closes the stream. Scripts are ASCII. */
-static void print_literal(FILE *out, FILE *in)
+/* Prints a PowerShell string literal. Scripts are ASCII. */
+static void print_literal(FILE *out, const char *text)
 {
     fputc('\'', out);
-    for (int c; (c = fgetc(in)) != EOF; fputc(c, out)) {
-        if (c == '\'') {
-            fputc(c, out);
+    for (; *text != '\0'; text++) {
+        if (*text == '\'') {
+            fputc(*text, out);
         }
+        fputc(*text, out);
     }
     fputs("'\n", out);
-    fclose(in);
 }
 
 static bool print_scripts(FILE *out, const char *directory)
 {
     char *pattern = text_format_alloc("%s/*/*.ps1", directory),
          *node = node_script_windows.format(), *detached = node_script_detached();
+    struct text_file_options options = {.max = LOADER_FILE_MAX};
     glob_t files = {0};
     bool ok = glob(pattern, GLOB_ERR, NULL, &files) == 0;
 
     fputs("$Version = '" BATON_VERSION "'\n$NodeScript = ", out);
-    print_literal(out, fmemopen(node, strlen(node), "r"));
+    print_literal(out, node);
     fputs("$DetachedScript = ", out);
-    print_literal(out, fmemopen(detached, strlen(detached), "r"));
+    print_literal(out, detached);
     fputs("$Library = @{}\n", out);
     for (size_t i = 0; ok && i < files.gl_pathc; i++) {
-        FILE *in = fopen(files.gl_pathv[i], "re");
+        char *text = text_file_load(files.gl_pathv[i], options, NULL);
 
-        ok = in != NULL;
+        ok = text != NULL;
         if (ok) {
             fprintf(out, "$Library['%s'] = ", files.gl_pathv[i] + strlen(directory) + 1);
-            print_literal(out, in);
+            print_literal(out, text);
         }
+        free(text);
     }
     globfree(&files);
     free(pattern);

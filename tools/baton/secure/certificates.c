@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "system/certificate.h"
+#include "system/input/text_file.h"
 #include "system/owner.h"
 
 #include <arpa/inet.h>
@@ -62,12 +63,17 @@ static struct pair *append_pair(struct issue *issue, const char *name, size_t le
     return pair;
 }
 
-static X509 *read_certificate(const char *file)
+static const struct text_file_options pem_file = {.max = CERTIFICATE_FILE_MAX};
+
+/* Returns NULL on failure, and fills `error` if the file can't be read as text. */
+static X509 *read_certificate(const char *file, struct baton_error *error)
 {
-    BIO *from = BIO_new_file(file, "r");
+    char *text = text_file_load(file, pem_file, error);
+    BIO *from = text != NULL ? BIO_new_mem_buf(text, -1) : NULL;
     X509 *certificate = from != NULL ? PEM_read_bio_X509(from, NULL, NULL, NULL) : NULL;
 
     BIO_free(from);
+    free(text);
     return certificate;
 }
 
@@ -75,16 +81,22 @@ static X509 *read_certificate(const char *file)
 static enum baton_err ensure_key(struct issue *issue, struct pair *pair)
 {
     const char *file = format_path(issue, pair, "key");
-    FILE *from = fopen(file, "re");
+    struct text_file pem;
+    enum baton_err err = text_file_read(file, pem_file, &pem);
 
-    if (from == NULL && errno != ENOENT) {
-        return baton_fail(&issue->error, BATON_IO, "can't read %s: %s", file, strerror(errno));
+    if (err != BATON_OK && err != BATON_NOT_FOUND) {
+        return baton_fail(&issue->error, err, "%s: %s", file, pem.why);
     }
-    pair->new_key = from == NULL;
-    pair->key = from != NULL ? PEM_read_PrivateKey(from, NULL, NULL, NULL) : EVP_EC_gen("P-256");
-    if (from != NULL) {
-        fclose(from);
+    pair->new_key = err == BATON_NOT_FOUND;
+    if (pair->new_key) {
+        pair->key = EVP_EC_gen("P-256");
+    } else {
+        BIO *from = BIO_new_mem_buf(pem.text, -1);
+
+        pair->key = PEM_read_bio_PrivateKey(from, NULL, NULL, NULL);
+        BIO_free(from);
     }
+    text_file_wipe(&pem);
     return pair->key != NULL
                ? BATON_OK
                : baton_fail(
@@ -164,7 +176,12 @@ static enum baton_err ensure_ca(struct issue *issue, bool may_make)
             "machine that has it",
             issue->directory);
     }
-    ca->certificate = read_certificate(file);
+    struct baton_error unread = {0};
+
+    ca->certificate = read_certificate(file, &unread);
+    if (unread.code == BATON_INVALID) {
+        return baton_fail(&issue->error, BATON_INVALID, "%s", unread.text);
+    }
     if (ca->certificate == NULL || X509_check_private_key(ca->certificate, ca->key) != 1) {
         return baton_fail(
             &issue->error, BATON_INVALID,
@@ -235,7 +252,7 @@ static enum baton_err renew_certificate(struct issue *issue, const char *name)
     const char *ending = strrchr(name, '.');
     char *file = text_format_alloc("%s/%s", issue->directory, name);
     X509 *old = ending != NULL && strcmp(ending, ".pem") == 0 && ending - name <= NAME_LEN_MAX
-                    ? read_certificate(file)
+                    ? read_certificate(file, NULL)
                     : NULL;
     struct pair *pair;
 

@@ -8,10 +8,9 @@
 #include "engine/policy/lint/lint.h"
 #include "readiness/etcd_placement.h"
 #include "readiness/readiness_facts.h"
-#include "system/descriptor.h"
+#include "system/input/text_file.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -33,37 +32,12 @@ struct scenario_batch {
     char first_failure[BATON_ERROR_TEXT_MAX]; /* error of the first failed scenario */
 };
 
-/* Reads a whole file or pipe. Returns a buffer that the caller frees, or NULL on error. */
-static char *read_scenario_file(const char *file, size_t *len, struct baton_error *error)
-{
-    char *text = malloc(FILE_MAX + 1);
-    int fd = open(file, O_RDONLY | O_CLOEXEC);
-    ssize_t n = -1;
-
-    *len = 0;
-    while (fd >= 0 && *len < FILE_MAX && (n = read(fd, text + *len, FILE_MAX - *len)) > 0) {
-        *len += (size_t)n;
-    }
-    if (n != 0) {
-        if (*len == FILE_MAX) {
-            baton_fail(
-                error, BATON_LIMIT, "%s: the file is larger than 4 MiB, the limit for a scenario",
-                file);
-        } else {
-            baton_fail(error, BATON_IO, "%s: can't be read: %s", file, strerror(errno));
-        }
-        free(text);
-        text = NULL;
-    }
-    descriptor_close(fd);
-    return text != NULL ? realloc(text, *len + 1) : NULL; /* shrink, as many files may be loaded */
-}
-
 /* Reads and parses all scenario files. `error` receives one line for each invalid file. */
 static enum baton_err load_scenarios(struct scenario_batch *sim, struct baton_error *error)
 {
     int count = sim->n_files, wrong = 0;
     int width = (int)sizeof error->text / (count > 1 ? 2 : 1); /* leaves room for a second error */
+    struct text_file_options options = {.max = FILE_MAX, .allows_pipe = true};
     struct text_buffer lines = {error->text, sizeof error->text, 0};
 
     sim->text = calloc((size_t)count, sizeof *sim->text);
@@ -73,7 +47,8 @@ static enum baton_err load_scenarios(struct scenario_batch *sim, struct baton_er
         struct scenario *scenario = NULL;
         const char *file = sim->file[i];
 
-        sim->text[i] = read_scenario_file(file, &sim->len[i], &own);
+        sim->text[i] = text_file_load(file, options, &own);
+        sim->len[i] = sim->text[i] != NULL ? strlen(sim->text[i]) : 0;
         if (sim->text[i] == NULL ||
             scenario_read(file, sim->text[i], sim->len[i], &sim->stage->site, &scenario, &own) !=
                 BATON_OK) {

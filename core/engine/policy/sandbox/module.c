@@ -1,5 +1,4 @@
 /* Reads and compiles a policy's files, caches their bytecode, and implements require. */
-#include "base/bom.h"
 #include "base/memory.h"
 #include "engine/policy/host.h"
 #include "engine/policy/sandbox/hint.h"
@@ -139,7 +138,6 @@ static int compile_cached(lua_State *L, int slot, const char *text, size_t len, 
                           : luaL_loadbufferx(L, chunk->code, chunk->len, chunk->name, "b");
         }
     }
-    text = bom_skip(text, &len);
     status = luaL_loadbufferx(L, text, len, made.name, "t");
     if (status == LUA_ERRSYNTAX) {
         hint_explain_syntax_error(L, text, len);
@@ -285,7 +283,7 @@ int module_script_file(lua_State *L)
         return host_raise_error(L, "script_file: %s", error.text);
     }
     module_hash_source(policy, text, len);
-    begin = bom_skip(text, &len);
+    begin = text;
     end = begin + len - (len > 0 && begin[len - 1] == '\n');
     while ((line_end = memchr(begin, '\n', (size_t)(end - begin))) != NULL && begin[0] == '#') {
         begin = line_end + 1;

@@ -117,19 +117,14 @@ int new_ssh_get_port(const struct wizard *wizard)
 
 char *new_read_password(struct wizard *wizard, const char *flag, const char *path)
 {
-    struct owner_saved saved;
-    int fd = owner_impersonate(path, &saved) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    struct baton_error error;
     char line[SECRET_MAX + 1];
-    bool ok = fd >= 0 && secret_read_line(fd, line);
 
-    owner_restore(&saved);
-    if (!ok) {
-        baton_fail(
-            &wizard->error, BATON_INVALID, "%s %s: %s", flag, path,
-            fd < 0 ? strerror(errno) : "the file is empty; put the password on its first line");
+    if (!secret_read_line(path, line, &error)) {
+        baton_fail(&wizard->error, BATON_INVALID, "%s %s", flag, error.text);
+        return NULL;
     }
-    descriptor_close(fd);
-    return ok ? strdup(line) : NULL;
+    return strdup(line);
 }
 
 /* Prepares the SSH_ASKPASS script, because ssh takes a password only from a terminal or a program,

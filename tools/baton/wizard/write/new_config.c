@@ -3,7 +3,9 @@
 
 #include "base/text.h"
 #include "baton/cli/context.h"
+#include "config/xml/xml.h"
 #include "system/descriptor.h"
+#include "system/input/text_file.h"
 #include "system/owner.h"
 
 #include <errno.h>
@@ -345,23 +347,10 @@ void new_print_group(const struct wizard *wizard, FILE *out)
 
 char *new_read_file(struct wizard *wizard, const char *path)
 {
-    int fd = owner_open_file(path);
-    FILE *file = fd >= 0 ? fdopen(fd, "r") : NULL;
-    char *text = NULL;
-    size_t size = 0;
+    struct text_file_options options = {
+        .max = XML_SIZE_MAX, .form = TEXT_FILE_VERBATIM, .as_owner = true};
 
-    if (file != NULL && getdelim(&text, &size, '\0', file) < 0 && !ferror(file)) {
-        free(text);
-        text = strdup("");
-    } else if (file == NULL || ferror(file)) {
-        baton_fail(&wizard->error, BATON_IO, "%s can't be read: %s", path, strerror(errno));
-        free(text);
-        text = NULL;
-    }
-    if (file != NULL) {
-        fclose(file);
-    }
-    return text;
+    return text_file_load(path, options, &wizard->error);
 }
 
 static bool write_text_file(struct wizard *wizard, const char *path, const char *text)

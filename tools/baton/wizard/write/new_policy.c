@@ -2,14 +2,12 @@
 #include "baton/wizard/new.h"
 
 #include "base/text.h"
-#include "system/descriptor.h"
-#include "system/owner.h"
+#include "policy_loader/loader.h"
+#include "system/input/text_file.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#define FILE_SIZE_MAX 65536 /* of a policy whose base is looked up */
 
 static const char *const bases[] = {"default", NEW_MAIL_POLICY, NEW_NLB_POLICY, NULL};
 
@@ -39,41 +37,43 @@ char *new_format_policy(const char *base)
         base);
 }
 
-/* Reads the beginning of a file. The text is empty if that fails. */
-static void read_policy(const char *path, char text[FILE_SIZE_MAX])
+/* Returns the text of a policy, which the caller frees; an empty one if it can't be read. */
+static char *read_policy(const char *path)
 {
-    int fd = owner_open_file(path);
-    ssize_t len = fd >= 0 ? read(fd, text, FILE_SIZE_MAX - 1) : 0;
+    struct text_file_options options = {.max = LOADER_FILE_MAX, .as_owner = true};
+    char *text = text_file_load(path, options, NULL);
 
-    text[len > 0 ? len : 0] = '\0';
-    descriptor_close(fd);
+    return text != NULL ? text : strdup("");
 }
 
 bool new_has_policy(const struct config_group *group, const char *name)
 {
-    char text[FILE_SIZE_MAX], pattern[NEW_WORD_SIZE];
+    char pattern[NEW_WORD_SIZE], *text;
+    bool extends;
 
     snprintf(pattern, sizeof pattern, "/%s.lua", name);
     if (strstr(group->policy_file, pattern) != NULL) {
         return true;
     }
     snprintf(pattern, sizeof pattern, "extends = \"%s", name);
-    read_policy(group->policy_file, text);
-    return strstr(text, pattern) != NULL;
+    text = read_policy(group->policy_file);
+    extends = strstr(text, pattern) != NULL;
+    free(text);
+    return extends;
 }
 
 bool new_is_unedited_policy(const char *path)
 {
-    char text[FILE_SIZE_MAX];
+    char *text = read_policy(path);
     bool is_unedited = false;
 
-    read_policy(path, text);
     for (int i = 0; bases[i] != NULL; i++) {
         char *written = new_format_policy(bases[i]);
 
         is_unedited |= strcmp(text, written) == 0;
         free(written);
     }
+    free(text);
     return is_unedited;
 }
 

@@ -685,7 +685,7 @@ TEST(invalid_scenarios_are_refused)
         "baton: bad.lua:2: there is no fault 'crashh'; there are: crash, hang");
     expect_in(err, "\nworse.lua:3: there is no node 'server09'; there are: server01, server02\n");
     assert_refused("baton.xml none.lua --html old.html", "none.lua: can't be read: No such file");
-    assert_refused("baton.xml . --html old.html", ".: can't be read: Is a directory");
+    assert_refused("baton.xml . --html old.html", ".: is a directory");
     assert_refused("none.xml good.lua --html old.html", "none.xml");
     assert_refused("baton.xml good.lua --group web --html old.html", "mail");
     run_simulate("baton.xml bad.lua --json");
