@@ -9,7 +9,8 @@
 --- The stage is part of the FenceReading. So it is lost with an edit of the fence, and when the fence calls the running
 --- node off. core/engine/controller/probes/ping_watch.c decides when to ask, and requires a recent "on".
 
-local tables = require "tables"
+local tables  = require "tables"
+local witness = require "witness"
 
 local switch_proof = {}
 
@@ -118,7 +119,8 @@ function switch_proof.read(list, node)
 end
 
 --- Returns true if the proven fence says "off" for the node, and at the same time "on" for another one that answers. A
---- status that has turned blind calls both off. Waits.
+--- status that has turned blind calls both off. One that now means another machine is wrong if the standby still hears
+--- the node. Waits.
 ---@param list ResourceList
 ---@param node Node
 ---@return boolean is_off
@@ -131,7 +133,7 @@ function switch_proof.ask(list, node)
     end
     local is_off, is_other_on
     parallel(function() is_off = proof:query(node) end, function() is_other_on = proof:take_reading(other) end)
-    if is_off and is_other_on and is_proven(proof, node) then
+    if is_off and is_other_on and not witness.hears(other, node) and is_proven(proof, node) then
         return true, ("%s has lost a ping, and its proven fence (%s) says that it is off"):format(node.name,
             proof:get_label())
     end

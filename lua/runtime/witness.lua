@@ -15,10 +15,12 @@ local tables       = require "tables"
 local witness = {}
 
 local CONNECT = shared_text.new(script_file "probe/handshake.sh" .. "\n" .. script_file "probe/connect.sh")
+local KNOCK   = script_file "probe/connect.sh"
 local PAGE    = script_file "probe/page.sh"
 local SMTP    = script_file "probe/smtp.sh"
 
 local WAIT = 2 -- seconds for a connection and its answer
+local KNOCK_WAIT = 0.25 -- seconds for a TCP handshake between two servers
 local REDIRECTS_MAX = 5
 local RATE_LIMITED = 429
 local UNAVAILABLE = 503
@@ -164,6 +166,22 @@ end
 ---@return boolean
 function witness.can_connect(from, host, port)
     return connect(from, host, port, {}, WAIT).ok
+end
+
+--- Returns true if the node's kernel at once accepts or refuses a connection from `from` to its login. Waits.
+---@param from Node
+---@param node Node
+---@return boolean
+function witness.hears(from, node)
+    local result
+    if remote.is_windows(from) then
+        result = connect(from, node.address, require("windows").login_ports(node)[1], {}, WAIT)
+    else
+        local port = node.login_port or 22
+        result = from:exec { command = remote.shell(KNOCK, node.address, tostring(port), "", "0", "", tostring(KNOCK_WAIT)),
+            timeout = 1, query = ("knock:%d:%s"):format(port, node.address) }
+    end
+    return result.ok or has_no_answer(result)
 end
 
 -- Returns true if another node was last seen with a floating address, so that an answer there may be that node's.

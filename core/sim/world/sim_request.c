@@ -75,7 +75,7 @@ void sim_request_connect(struct sim *sim, struct event *event)
         place < SIM_NODE || model_is_host_unresponsive(sim, place) ||
         !model_is_link_up(sim, event->to, place) ||
         (place != event->to && sim->node[place - SIM_NODE].is_firewalled)) {
-        event->late_ms += 2000;
+        event->late_ms += strncmp(event->payload->action, "knock:", 6) == 0 ? 250 : 2000;
         event->code = 4;
     } else if (
         connect_result(sim, place, port, false) != END_ANSWERED ||

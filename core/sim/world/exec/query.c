@@ -193,7 +193,7 @@ static bool query_facts(
         memory_replace_string(&event->payload->out, is_stuck ? "Unix 1 1 0 @simulated\n" : "");
     } else if (
         strncmp(action, "connect:", 8) == 0 || strncmp(action, "page:", 5) == 0 ||
-        strncmp(action, "mail:", 5) == 0) {
+        strncmp(action, "mail:", 5) == 0 || strncmp(action, "knock:", 6) == 0) {
         sim_request_connect(sim, event);
     } else if (verb != NULL && strcmp(verb, "listener") == 0) {
         status_identify_listener(sim, event, resource);
