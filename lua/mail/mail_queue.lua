@@ -12,6 +12,7 @@ local STUCK_AFTER = 40   -- seconds for which a mail may wait for its next step 
 local PICKUP_WAIT = 65   -- and in a shared maildrop: a standby's sendmail can't wake pickup, which polls each minute
 local SHORT       = 1000 -- mails; a queue up to this length is read anew when it changes, whatever the clock has done
 local LONG        = 20000 -- mails; a longer queue that keeps changing is read only at every third run
+local IDLE_RUNS   = { active = 2, standby = 4 } -- a queue in which nothing waits is read once in so many runs
 local RETRIES     = { 25, 55, 115, math.huge } -- seconds after each retry of blocked mail
 local SAVE_EVERY  = 3600 -- seconds, for a count that has hardly changed
 
@@ -173,6 +174,9 @@ function Queue:update(node)
         lasting = math.max(track.deferred.resting + (is_stopped and reading.moving or 0), blocked),
         seen_at = math.floor(wall()), directory = reading.directory, is_shared = reading.is_shared,
         is_stopped = is_stopped, was_active = is_active }
+    if track.state.count == 0 and blocked == 0 then
+        track.resumes_at = now() + (IDLE_RUNS[is_active and "active" or "standby"] - 0.5) * EVERY
+    end
     return nil
 end
 
@@ -200,6 +204,7 @@ function Queue:check(node)
     self:restore()
     local track, saved = self.tracks[node], self.list:get_start_record().mail_queues
     local is_due = now() >= (track.resumes_at or 0) or next(track.marks) ~= nil
+        or track.state.was_active ~= node.owns_group
     local why = is_due and self:update(node) or nil
     self:publish(node)
     if why or is_worth_saving(saved:get(node.name), track.state) then

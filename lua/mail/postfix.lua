@@ -15,7 +15,7 @@ local postfix = {}
 
 local READ_STATUS = script_file "postfix/status.sh" .. "\n"
 local MASTER = script_file "postfix/master.sh"
-local MASTER_EVERY = 20 -- seconds between its runs, while master and qmgr are awake
+local MASTER_EVERY = 60 -- seconds between its runs, while master and qmgr are awake
 local START = 'postfix -c "$1" start'
 local STATUS = READ_STATUS .. "exit $?"
 local STOP = READ_STATUS .. script_file "postfix/stop.sh"

@@ -17,7 +17,7 @@ local SYSTEM_FILE  = "/etc/resolv.conf"
 local UNANSWERED   = 64  -- the scripts exit with this plus a bit for each name without an answer
 local WAIT         = 3   -- seconds for an answer
 local TIMEOUT      = IS_WINDOWS and 15 or WAIT + 3
-local QUIET_EVERY  = 10  -- seconds between runs while all is well
+local QUIET_EVERY  = 15  -- seconds between runs while all is well
 local RETRY_EVERY  = 60  -- and while no resolver has ever answered
 local CHROOT_EVERY = 600 -- seconds between looks at Postfix's chroot
 
