@@ -12,6 +12,7 @@
 #include <utlist.h>
 
 #define GATHER_MS  100    /* before each request, which also limits their rate */
+#define REPLACE_MS 1000   /* the same while the request serves other calls: they come in crowds */
 #define QUIET_MS   2000   /* the same after an early response that has reported nothing */
 #define REQUEST_MS 600000 /* bounds the life of a process whose controller has vanished */
 #define OUTPUT_MAX (1 << 20)
@@ -137,8 +138,10 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
 
 static void schedule_renewal(struct events_wait *wait)
 {
+    bool serves_others = wait->request != 0 && wait->calls != NULL;
+
     if (!evtimer_pending(wait->timer, NULL)) {
-        util_set_timer_ms(wait->timer, GATHER_MS);
+        util_set_timer_ms(wait->timer, serves_others ? REPLACE_MS : GATHER_MS);
     }
 }
 
