@@ -21,6 +21,7 @@ struct replay {
     int64_t now_ms;
     char owner[GROUP_NAME_MAX];
     struct span span; /* the newest one; zeroed until a controller has seen the service */
+    int64_t down_began_ms, down_ended_ms; /* of the newest span of an outage */
     /* The open incidents. */
     json_t *service, *pause, *move;
     json_t *risks, *maintenances;   /* by node */
@@ -223,6 +224,18 @@ static bool is_repaired_outage(const struct replay *r, const struct span *span)
            span->began_ms + SAME_MOMENT_MS < json_int_at(r->service, "began_ms");
 }
 
+/* Returns the part of the outage that no earlier one covers. A span in which the service was up
+ * takes nothing from it: the two overlap if the clock was set back. */
+static int64_t count_new_outage(struct replay *r, const struct span *span)
+{
+    bool overlaps = span->began_ms >= r->down_began_ms && span->began_ms < r->down_ended_ms;
+    int64_t began_ms = overlaps ? r->down_ended_ms : span->began_ms;
+
+    r->down_began_ms = span->began_ms;
+    r->down_ended_ms = MAX(span->ended_ms, began_ms);
+    return r->down_ended_ms - began_ms;
+}
+
 static void begin_outage(struct replay *r, const struct span *span)
 {
     if (span->noticed_ms != r->outage_ms && is_repaired_outage(r, span)) {
@@ -247,7 +260,7 @@ static void begin_outage(struct replay *r, const struct span *span)
         json_object_set_new(r->service, "began_ms", json_integer(span->began_ms));
     }
     if (span->state == SPAN_DOWN) {
-        add_outage(r->service, span->ended_ms - span->began_ms);
+        add_outage(r->service, count_new_outage(r, span));
     } else if (json_int_at(r->service, "outage_ms") == 0) {
         json_object_set_new(r->service, "outage_ms", json_null());
     }
@@ -290,7 +303,7 @@ void replay_add_span(struct replay *r, const struct span *span)
     r->span.ended_ms = MAX(span->ended_ms, r->span.began_ms);
     span_recount(r->availability, r->span.began_ms, r->span.ended_ms, SPAN_UNKNOWN, span->state);
     if (span->state == SPAN_DOWN || span->state == SPAN_UNREACHABLE) {
-        begin_outage(r, &r->span);
+        begin_outage(r, span);
     } else if (span->state != SPAN_UNKNOWN) {
         r->is_down = false;
     }

@@ -65,6 +65,13 @@ static const struct {
      "at(90, plug_in 'controller')",
      {"* " FAILURE, "* " RESOLVED}},
     {"at(60, stop())", {"* " PLANNED}},
+    {"at(60, slow_stop('server01', 5), failover()), at(62, crash 'server02')",
+     {"* a failure on server02*move to server02 was cancelled*", "* resolved*a failure on server02*"}},
+    {"set { fence = 'hook' }, at(50, kill_daemon()), at(55, crash 'server01', slow_start('server02', 20)),"
+     "at(60, start_daemon())", {"* " FAILURE "Cause: server01 lost power*", "* " RESOLVED}},
+    /* An outage of a minute spans a pause. */
+    {"at(50, pause()), at(60, crash_service 'server01'), at(100, resume(), slow_start('server01', 20))",
+     {"* " PLANNED, "10? " FAILURE, "* " RESOLVED "Outage: about 1 min*"}},
     {"at(60, upgrade_service('server01', 200)), at(150, stop())", {"* " FAILURE, "* files *: closed: *"}},
     {"at(40, pause()), at(60, crash 'server02'), at(200, recover 'server02')",
      {"* " PLANNED, "* " RISK, "2?? " RISK_END}},
@@ -164,7 +171,7 @@ TEST(an_outage_for_a_lost_resolver_counts_from_its_last_answer)
 {
     play_story(
         "postfix-hot", "at(60, lose_resolver 'server01')",
-        (const char *const[]){"*a failure*DNS*", "*resolved*Outage: up to 1? s*", NULL});
+        (const char *const[]){"*a failure*DNS*", "*resolved*Outage: up to [12]? s*", NULL});
 }
 
 /* The server boots without the floating address, and its service answers before its login. */

@@ -269,6 +269,11 @@ static void blame_resource(struct controller *c, const struct group_node *n, int
     }
 }
 
+static void blame_silence(struct controller *c, const struct group_node *n)
+{
+    add_cause(c, RANK_SILENCE, "%s stopped answering: it lost power or its network", n->name);
+}
+
 /* Baton's own stop makes everything fail, so only a server's shutdown or death counts after it. */
 static void find_cause(struct controller *c, int node)
 {
@@ -284,7 +289,7 @@ static void find_cause(struct controller *c, int node)
     } else if (n->status.shutting_down) {
         add_cause(c, RANK_POWER, "%s was shut down or rebooted", n->name);
     } else if (has_died && !group_is_node_reachable(g, node)) {
-        add_cause(c, RANK_SILENCE, "%s stopped answering: it lost power or its network", n->name);
+        blame_silence(c, n);
     }
     if (e->is_stopped) {
         return;
@@ -349,6 +354,23 @@ static bool observe_node(struct controller *c, int node)
     return true;
 }
 
+/* A move that ends although the owner has stopped the service has failed because of its target. */
+static void blame_target(struct controller *c, const struct group_record *record)
+{
+    const struct group *g = c->group;
+    int rank = c->outage.evidence.rank;
+
+    if (c->outage.evidence.is_stopped && g->owner == c->availability.server &&
+        g->node[g->owner].status.running == GROUP_NO) {
+        add_cause(
+            c, RANK_START, "the move to %s was cancelled: %s", g->node[record->node].name,
+            record->text);
+    }
+    if (c->outage.evidence.rank != rank) {
+        c->outage.last.node = record->node;
+    }
+}
+
 void outage_handle_record(struct controller *c, const struct group_record *record)
 {
     bool was_off = record->kind == GROUP_REC_STEP_END && record->step_kind == GROUP_STEP_POWER &&
@@ -356,6 +378,10 @@ void outage_handle_record(struct controller *c, const struct group_record *recor
 
     if (was_off && record->node == c->availability.server) {
         add_cause(c, RANK_POWER, "%s lost power", c->group->node[record->node].name);
+    }
+    if (record->kind == GROUP_REC_MOVE_END && record->outcome == GROUP_FAIL &&
+        group_move_changes_owner((enum group_move_kind)record->move_kind)) {
+        blame_target(c, record);
     }
 }
 
@@ -489,6 +515,11 @@ void outage_update(struct controller *c, const struct controller_service *servic
         outage->began_ms = g->now_ms;
         outage->bound = OUTAGE_ABOUT;
         return;
+    }
+    /* The owner may have died while no controller ran. */
+    if (c->outage.served_ms == 0 && c->availability.server >= 0 &&
+        g->node[c->availability.server].contact.silent == GROUP_YES) {
+        blame_silence(c, &g->node[c->availability.server]);
     }
     if (!outage->is_open && c->outage.served_ms != 0) {
         watch_service(c, service);
