@@ -12,8 +12,8 @@ enum kind {
     TEXT,
     FLAG,
     COUNT,
-    TIME,
-    WORDS
+    WORDS,
+    TIME
 };
 
 static const struct key {
@@ -80,19 +80,46 @@ static const char *sanitize_string(json_t *value)
     return json_string_value(value);
 }
 
-/* Parses a time in a request body, where "2h" means two hours from now. In a query string it means
- * two hours ago. */
-static bool parse_future_time(const json_t *value, int64_t wall_ms, int64_t *at_ms)
+/* In a request body, "2h" means two hours from now. In a query string it means two hours ago. */
+static enum baton_err parse_time(
+    const char *name, const json_t *value, bool in_query, int64_t wall_ms, int64_t *at_ms,
+    struct baton_error *error)
 {
     const char *text = json_string_value(value);
+    json_t *number = in_query && text != NULL ? json_loads(text, JSON_DECODE_ANY, NULL) : NULL;
+    bool is_number = json_is_integer(value) || json_is_integer(number);
+    struct baton_error why = {0};
 
-    *at_ms = json_integer_value(value);
-    return (text == NULL || datetime_parse_future(text, wall_ms, at_ms, NULL) == BATON_OK) &&
-           *at_ms > 0;
+    *at_ms = json_integer_value(number != NULL ? number : value);
+    json_decref(number);
+    if (is_number || text == NULL) {
+        bool is_unlimited = is_number && in_query && *at_ms == 0;
+
+        return *at_ms >= DATETIME_FIRST_MS || is_unlimited
+                   ? BATON_OK
+                   : baton_fail(
+                         error, BATON_INVALID,
+                         "\"%s\" must be a time, like 2026-11-24T21:59:00Z or 2h. A number alone "
+                         "is "
+                         "ms since 1970, like 1795557540000",
+                         name);
+    }
+    if (!in_query) {
+        datetime_parse_until(text, wall_ms, at_ms, &why);
+    } else if (strcmp(name, "until") == 0) {
+        datetime_parse_end(text, wall_ms, at_ms, &why);
+    } else {
+        datetime_parse_past(text, wall_ms, at_ms, &why);
+    }
+    if (why.code == BATON_OK && *at_ms <= 0) {
+        baton_fail(&why, BATON_INVALID, "%.100s is in the past", text);
+    }
+    return why.code == BATON_OK
+               ? BATON_OK
+               : baton_fail(error, BATON_INVALID, "\"%s\" must be a time: %s", name, why.text);
 }
 
-static bool parse_parameter(
-    const struct key *key, json_t *value, bool in_query, int64_t wall_ms, void *field)
+static bool parse_parameter(const struct key *key, json_t *value, bool in_query, void *field)
 {
     enum kind kind = key->kind;
     const char *text = json_string_value(value);
@@ -111,17 +138,10 @@ static bool parse_parameter(
         for (size_t i = 0; i < json_array_size(value); i++) {
             good = good && json_is_string(json_array_get(value, i));
         }
-    } else if (kind == TIME && !in_query) {
-        good = parse_future_time(value, wall_ms, field);
-    } else if (
-        json_is_integer(typed) &&
-        (kind == TIME || (kind == COUNT && json_integer_value(typed) >= 0))) {
+    } else if (kind == COUNT && json_is_integer(typed) && json_integer_value(typed) >= 0) {
         *(int64_t *)field = json_integer_value(typed);
-    } else if (kind == TIME && strcmp(key->name, "until") == 0) {
-        good = text != NULL && datetime_parse_end(text, wall_ms, field, NULL) == BATON_OK;
     } else {
-        good = kind == TIME && text != NULL &&
-               datetime_parse_past(text, wall_ms, field, NULL) == BATON_OK;
+        good = false;
     }
     json_decref(typed);
     return good;
@@ -133,7 +153,6 @@ enum baton_err command_parse(
 {
     static const char *const kinds[] = {
         "a string", "true or false", "a whole number, 0 or more",
-        "a time, like 2026-11-24T21:59:00Z, or ms since 1970",
         "a list of strings, like [\"crash\",\"server01\"]"};
     const char *name;
     json_t *value;
@@ -153,7 +172,13 @@ enum baton_err command_parse(
         while (strcmp(key->name, name) != 0) {
             key++;
         }
-        if (!parse_parameter(key, value, in_query, wall_ms, (char *)command + key->offset)) {
+        void *field = (char *)command + key->offset;
+
+        if (key->kind == TIME) {
+            if (parse_time(name, value, in_query, wall_ms, field, error) != BATON_OK) {
+                return BATON_INVALID;
+            }
+        } else if (!parse_parameter(key, value, in_query, field)) {
             return baton_fail(error, BATON_INVALID, "\"%s\" must be %s", name, kinds[key->kind]);
         }
     }

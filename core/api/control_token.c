@@ -1,5 +1,6 @@
 /* Handlers that create, list and remove API tokens. They are available only on the UNIX socket. */
 #include "api/command.h"
+#include "api/datetime.h"
 #include "api/http/api.h"
 #include "api/tokens.h"
 
@@ -18,6 +19,11 @@ void control_token_add(struct control_client *client, const struct command *comm
         control_send_error(
             client, BATON_INVALID,
             "a token needs a \"name\" and a \"role\": observer can read, operator can also act");
+        return;
+    }
+    if (command->expires_ms != 0 && command->expires_ms < DATETIME_FIRST_MS) {
+        control_send_error(
+            client, BATON_INVALID, "\"expires_ms\" must be ms since 1970, like 1795557540000");
         return;
     }
     if (tokens_add(

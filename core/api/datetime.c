@@ -99,8 +99,33 @@ static bool parse_time_of_day(const char *text, int64_t now_ms, int64_t *wall_ms
 static enum baton_err fail_invalid_time(
     const char *text, const char *right, struct baton_error *error)
 {
-    return baton_fail(
-        error, BATON_INVALID, "%.100s: there is no such date or time; give %s", text, right);
+    const char *number = text + (text[0] == '+'), *cause = "there is no such date or time";
+
+    if (spelling_lacks_unit(number)) {
+        cause = "a number alone may be a time of day, or a duration in any unit";
+    } else if (spelling_resembles_clock(number)) {
+        cause = "this may be a time of day, or a number of hours";
+    }
+    return baton_fail(error, BATON_INVALID, "%.100s: %s; give %s", text, cause, right);
+}
+
+/* Where a time of day is as likely as a duration, only a unit tells them apart. */
+static bool parse_span(const char *text, int64_t *ms)
+{
+    return !spelling_lacks_unit(text) && !spelling_resembles_clock(text) &&
+           spelling_parse_duration(text, ms);
+}
+
+/* If `text` is a date without a time, sets `wall_ms` to the last moment of that day. */
+static void include_day(const char *text, int64_t *wall_ms)
+{
+    struct tm day = {.tm_isdst = -1};
+    const char *rest = strptime(text, "%Y-%m-%d", &day);
+
+    if (rest != NULL && *rest == '\0') {
+        day.tm_mday++; /* A day need not have 24 hours. */
+        *wall_ms = (int64_t)mktime(&day) * 1000 - 1;
+    }
 }
 
 enum baton_err datetime_parse_past(
@@ -108,29 +133,24 @@ enum baton_err datetime_parse_past(
 {
     int64_t span_ms;
 
-    if (spelling_parse_duration(text, &span_ms)) {
+    if (parse_span(text, &span_ms)) {
         *wall_ms = now_ms - span_ms;
-        return BATON_OK;
+    } else if (!parse_date(text, wall_ms)) {
+        return fail_invalid_time(
+            text, "how long ago (30m, 2h, 3d) or when (2026-11-24T21:59:00Z, \"2026-11-24 21:59\")",
+            error);
     }
-    return parse_date(text, wall_ms)
-               ? BATON_OK
-               : fail_invalid_time(
-                     text,
-                     "how long ago (30m, 2h, 3d) or when (2026-11-24T21:59:00Z, "
-                     "\"2026-11-24 21:59\")",
-                     error);
+    *wall_ms = *wall_ms > DATETIME_FIRST_MS ? *wall_ms : DATETIME_FIRST_MS;
+    return BATON_OK;
 }
 
 enum baton_err datetime_parse_end(
     const char *text, int64_t now_ms, int64_t *wall_ms, struct baton_error *error)
 {
-    struct tm day = {.tm_isdst = -1};
-    const char *rest = strptime(text, "%Y-%m-%d", &day);
     enum baton_err err = datetime_parse_past(text, now_ms, wall_ms, error);
 
-    if (err == BATON_OK && rest != NULL && *rest == '\0') {
-        day.tm_mday++; /* A day need not have 24 hours. */
-        *wall_ms = (int64_t)mktime(&day) * 1000 - 1;
+    if (err == BATON_OK && *wall_ms > DATETIME_FIRST_MS) {
+        include_day(text, wall_ms);
     }
     return err;
 }
@@ -140,11 +160,22 @@ enum baton_err datetime_parse_future(
 {
     int64_t span_ms;
 
-    if (spelling_parse_duration(text + (text[0] == '+'), &span_ms)) {
+    if (parse_span(text + (text[0] == '+'), &span_ms)) {
         *wall_ms = now_ms + span_ms;
         return BATON_OK;
     }
     return parse_time_of_day(text, now_ms, wall_ms) || parse_date(text, wall_ms)
                ? BATON_OK
                : fail_invalid_time(text, "03:00, +2h or 2026-11-24T03:00:00Z", error);
+}
+
+enum baton_err datetime_parse_until(
+    const char *text, int64_t now_ms, int64_t *wall_ms, struct baton_error *error)
+{
+    enum baton_err err = datetime_parse_future(text, now_ms, wall_ms, error);
+
+    if (err == BATON_OK) {
+        include_day(text, wall_ms);
+    }
+    return err;
 }

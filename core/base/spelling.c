@@ -72,6 +72,22 @@ bool spelling_parse_duration(const char *text, int64_t *ms)
     return true;
 }
 
+bool spelling_lacks_unit(const char *text)
+{
+    return is_digit(text[0]) && text[strspn(text, "0123456789.")] == '\0';
+}
+
+bool spelling_resembles_clock(const char *text)
+{
+    size_t whole = strspn(text, "0123456789");
+    const char *rest = text + whole;
+    bool has_minutes = rest[0] == '.' && is_digit(rest[1]) && rest[1] < '6' && is_digit(rest[2]);
+    bool has_clock_digits = (whole >= 2 && text[0] == '0') || (whole <= 2 && has_minutes);
+
+    rest += has_minutes ? 3 : 0;
+    return whole > 0 && has_clock_digits && (rest[0] == '\0' || strcmp(rest, "h") == 0);
+}
+
 bool spelling_is_true(const char *text)
 {
     return text_equals(text, "true") || text_equals(text, "yes");

@@ -13,6 +13,12 @@
  * "1h30m"). Returns false for any other text, a sign, or more than a million days. */
 bool spelling_parse_duration(const char *text, int64_t *ms);
 
+/* Returns true for a number alone, such as "90". */
+bool spelling_lacks_unit(const char *text);
+
+/* Returns true for a duration that may be meant as a time of day: "0300", "22.30", "22.30h". */
+bool spelling_resembles_clock(const char *text);
+
 /* Return true for "true" or "yes", and for "false" or "no". NULL is neither. */
 bool spelling_is_true(const char *text);
 bool spelling_is_false(const char *text);

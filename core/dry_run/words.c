@@ -208,7 +208,8 @@ static enum baton_err parse_events(
 
         if (strcmp(get_word(dry_run, i), "at") == 0) {
             if (!spelling_parse_duration(get_word(dry_run, i + 1), &at_ms) ||
-                at_ms > SCENARIO_NEAR_MAX_MS) {
+                at_ms > SCENARIO_NEAR_MAX_MS ||
+                spelling_resembles_clock(get_word(dry_run, i + 1))) {
                 return baton_fail(
                     error, BATON_INVALID,
                     "'at %.40s': write a time from now, such as 90, 90s or 5m; at most a day. For "

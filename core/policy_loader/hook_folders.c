@@ -3,11 +3,13 @@
 #include "base/names.h"
 #include "base/text.h"
 #include "live/exec/hooks.h"
+#include "policy_loader/hook_settings.h"
 #include "policy_loader/loader.h"
 #include "system/input/text_file.h"
 
 #include <dirent.h>
 #include <fnmatch.h>
+#include <jansson.h>
 #include <limits.h>
 #include <regex.h>
 #include <stdio.h>
@@ -175,6 +177,53 @@ int hook_folders_find_broken(const char *directory, hook_folders_mistake_fn *fou
     }
     free(entry);
     return count;
+}
+
+/* ---- The settings of the supplied hooks ---- */
+
+struct settings_search {
+    const struct config *config;
+    json_t *reported; /* the mistakes as keys, because a hook is linked into many folders */
+    hook_folders_settings_fn *found;
+    void *arg;
+};
+
+static void report_settings(struct settings_search *search, const char *path)
+{
+    struct hooks_folder folder;
+
+    hooks_scan_directory(path, &folder);
+    for (int i = 0; i < folder.n; i++) {
+        struct baton_error mistake;
+
+        if (folder.file[i].state == HOOKS_ON &&
+            hook_settings_check(search->config, path, folder.file[i].name, &mistake) != BATON_OK &&
+            json_object_get(search->reported, mistake.text) == NULL) {
+            json_object_set_new_nocheck(search->reported, mistake.text, json_true());
+            search->found(search->arg, &mistake);
+        }
+    }
+    hooks_folder_fini(&folder);
+}
+
+void hook_folders_check_settings(
+    const struct config *config, hook_folders_settings_fn *found, void *arg)
+{
+    struct settings_search search = {config, json_object(), found, arg};
+    struct dirent **entry = NULL;
+    int n = scandir(config->hooks_directory, &entry, NULL, alphasort);
+
+    for (int i = 0; i < n; i++) {
+        char path[PATH_MAX];
+
+        if (fnmatch("*.d", entry[i]->d_name, FNM_PERIOD) == 0) {
+            snprintf(path, sizeof path, "%s/%s", config->hooks_directory, entry[i]->d_name);
+            report_settings(&search, path);
+        }
+        free(entry[i]);
+    }
+    free(entry);
+    json_decref(search.reported);
 }
 
 /* ---- The variables in a shell script ---- */

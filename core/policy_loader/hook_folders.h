@@ -21,3 +21,9 @@ int hook_folders_find_mistakes(const char *directory, hook_folders_mistake_fn *f
 /* Calls `found` for each hook that Baton refuses for its encoding or its #! line, and returns their
  * number. */
 int hook_folders_find_broken(const char *directory, hook_folders_mistake_fn *found, void *arg);
+
+typedef void hook_folders_settings_fn(void *arg, const struct baton_error *mistake);
+
+/* Calls `found` once for each result of hook_settings_check for an enabled hook. */
+void hook_folders_check_settings(
+    const struct config *config, hook_folders_settings_fn *found, void *arg);

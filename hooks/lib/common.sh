@@ -9,6 +9,7 @@ PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin"
 program=${0##*/}
 newline='
 '
+carriage_return=$(printf '\r') bom=$(printf '\357\273\277')
 began=$(date +%s) deadline=8
 
 # Exit codes as in sysexits(3).
@@ -28,9 +29,12 @@ die() { # EXIT-CODE MESSAGE...
     exit "$code"
 }
 
-# Sets $conf to /etc/baton/NAME.conf and checks it. NAME is the program's name without a leading number, so
-# 50-update-dns-db, a link to update-dns, reads update-dns-db.conf. The notify hooks share notify.conf. For <notify>,
-# batond passes the settings in BATON_SETTINGS instead.
+# load_settings [KEY...]: reads /etc/baton/NAME.conf into $settings, and exits if it has a key other than `group` and
+# these, which may be patterns. NAME is the program's name without a leading number, so 50-update-dns-db, a link to
+# update-dns, reads update-dns-db.conf. The notify hooks share notify.conf. For <notify>, batond passes the settings in
+# BATON_SETTINGS instead.
+#
+# Write the call on one line: `batond --check` takes the keys from it (core/policy_loader/hook_settings.c).
 load_settings() {
     conf='<notify>' settings=${BATON_SETTINGS:-}
     unset BATON_SETTINGS
@@ -40,21 +44,79 @@ load_settings() {
     *notify-mail | *notify-webhook | *notify-prtg) conf=${BATON_NOTIFY_CONF:-/etc/baton/notify.conf} ;;
     *) conf=${BATON_HOOK_CONF:-/etc/baton/$name.conf} ;;
     esac
-    check_settings
-    settings=$(cat "$conf")
-    settings=${settings#"$(printf '\357\273\277')"} # A byte order mark would hide the first setting.
-    only=$(get_setting group)
+    [ -e "$conf" ] || die $EX_CONFIG "no settings in $conf; start from hooks/*.conf.sample"
+    read_private_file "$conf"
+    settings=$content
+    check_settings "$@"
     if [ -n "$only" ] && [ "$only" != "${BATON_GROUP:-}" ]; then
-        die $EX_NOT_MINE "this hook is only for group $only, as set in $conf"
+        die $EX_NOT_MINE "${mistake:-this hook is only for group $only, as set in $conf}"
     fi
+    [ -z "$mistake" ] || die $EX_CONFIG "$mistake"
 }
 
-# Exits unless the settings file is readable and private. It names the files with secrets.
+# read_private_file FILE: sets $content to the text without a byte order mark. Exits unless the file is UTF-8, and
+# protected from other users. Each file of a hook's settings is read here.
+read_private_file() {
+    [ -r "$1" ] || die $EX_CONFIG "can't read $1 as user $(id -un)"
+    [ -f "$1" ] || die $EX_CONFIG "$1: is not a regular file"
+    [ -z "$(find -L "$1" -prune -perm /027)" ] || die $EX_CONFIG "$1 may be read or changed by others: chmod 640 it"
+    [ -z "$(find -L "$1" -prune -size +32768c)" ] || die $EX_CONFIG "$1: is larger than 32768 bytes; is it the right file?"
+    [ "$(tr -dc '\000' <"$1" | wc -c)" -eq 0 ] || die $EX_CONFIG "$1: is UTF-16, or not text; save it as UTF-8"
+    require_programs iconv
+    verbatim=$(iconv -f UTF-8 -t UTF-8 <"$1" 2>/dev/null) || die $EX_CONFIG "$1: is not UTF-8; save it as UTF-8"
+    content=${verbatim#"$bom"}
+}
+
+# check_settings [KEY...]: sets $mistake to the first wrong line of $settings, and $only to the group, if that is certain.
 check_settings() {
-    [ -f "$conf" ] || die $EX_CONFIG "no settings in $conf; start from hooks/*.conf.sample"
-    [ -r "$conf" ] || die $EX_CONFIG "can't read $conf as user $(id -un)"
-    [ -z "$(find -L "$conf" -prune -perm /027)" ] ||
-        die $EX_CONFIG "$conf may be read or changed by others: chmod 640 it"
+    mistake='' only='' group_lines=0 number=0
+    while IFS= read -r line; do
+        number=$((number + 1))
+        trim "$line"
+        case $trimmed in
+        '' | '#'*) ;;
+        *"$carriage_return"*) note_mistake "the line contains a carriage return; save the file with LF or CRLF" ;;
+        *=*) check_setting "$@" ;;
+        *) note_mistake 'the line is neither "key = value" nor a comment that begins with #' ;;
+        esac
+    done <<END
+$settings
+END
+}
+
+note_mistake() { mistake=${mistake:-$conf:$number: $1}; }
+
+check_setting() { # KEY...
+    trim "${line%%=*}"
+    case $trimmed in
+    group)
+        check_group
+        return
+        ;;
+    [Gg][Rr][Oo][Uu][Pp]) ;;
+    *)
+        [ $# -gt 0 ] || return 0
+        for known; do
+            # shellcheck disable=SC2254  # a pattern
+            case $trimmed in $known) return ;; esac
+        done
+        ;;
+    esac
+    # A long key is not shown, because it may be a secret that was pasted into the wrong file.
+    case $trimmed in
+    '' | *[!A-Za-z0-9._-]* | ????????????????????????*) note_mistake "unknown key; the keys are: group $*" ;;
+    *) note_mistake "unknown key $trimmed; the keys are: group $*" ;;
+    esac
+}
+
+check_group() {
+    trim "${line#*=}"
+    only='' group_lines=$((group_lines + 1))
+    case $group_lines:$trimmed in
+    1: | 1:*[!A-Za-z0-9._-]*) note_mistake "group must be the name of one group; for all groups, remove the line" ;;
+    1:*) only=$trimmed ;;
+    *) note_mistake "group is set twice; link the hook under another name for each group" ;;
+    esac
 }
 
 # list_settings NAME: prints the value of each line "NAME = value". Starts no process: the controller may be busy.
@@ -118,13 +180,6 @@ make_temp_dir() {
     trap 'exit 143' TERM INT HUP
 }
 
-# check_private_file FILE: exits unless the file is readable, and protected from other users.
-check_private_file() {
-    [ -r "$1" ] || die $EX_CONFIG "$conf: can't read $1 as user $(id -un)"
-    [ -z "$(find -L "$1" -prune -perm /027)" ] ||
-        die $EX_CONFIG "$1 may be read or changed by others: chmod 640 it"
-}
-
 # get_number_setting NAME DEFAULT MIN MAX: prints a numeric setting, and exits if it is out of range.
 get_number_setting() {
     number=$(get_setting "$1" "$2")
@@ -183,8 +238,10 @@ read_secret() {
         get_setting "${1%_file}"
     fi
     [ -n "$secret_file" ] || return 0
-    check_private_file "$secret_file"
-    head -n 1 "$secret_file" | tr -d '\r'
+    read_private_file "$secret_file"
+    content=$(printf '%s\n' "$content" | head -n 1 | tr -d '\r')
+    [ -n "$content" ] || die $EX_CONFIG "$secret_file has no text in its first line"
+    printf '%s\n' "$content"
 }
 
 # is_protected_url URL: true if the URL's scheme uses TLS, or its host is this machine.

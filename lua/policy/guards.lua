@@ -338,8 +338,10 @@ function guards.within_hours(spec)
     local from, to = parse_time_of_day(spec.from, "from"), parse_time_of_day(spec.to, "to")
     local days = parse_weekdays(spec.days)
     local offset_hours = duration.parse(spec.utc_offset, "h")
-    if spec.utc_offset and not offset_hours then
-        error('within_hours: utc_offset must be like "2h" or "-3h30m"', 0)
+    local is_time_zone = offset_hours and math.abs(offset_hours) <= 14 and offset_hours % 0.25 == 0
+    if spec.utc_offset and not is_time_zone then
+        error(('within_hours: utc_offset must be the hours of a time zone, like 2 or "-3h30m", not %s')
+            :format(tostring(spec.utc_offset)), 0)
     end
     local name = ("%s to %s"):format(spec.from, spec.to)
     if days then

@@ -1,5 +1,6 @@
 #include "config/xml/attribute.h"
 
+#include "base/names.h"
 #include "base/spelling.h"
 #include "config/xml/value.h"
 #include "config/xml/xml.h"
@@ -83,6 +84,26 @@ void attribute_override(char **field, char *value)
     }
 }
 
+/* Returns the unit that a number alone is probably meant in; NULL if seconds are plausible. */
+static const char *find_likely_unit(const char *name, int64_t ms)
+{
+    static const struct {
+        const char *name;
+        int64_t least_s, most_s;
+        const char *unit;
+    } unlikely[] = {
+        {"keep", 0, 999, "d"},
+        {"renew", 100, INT32_MAX, "ms"},
+        {"ttl", 1000, INT32_MAX, "ms"},
+        {"deadline", 3601, INT32_MAX, "ms"},
+    };
+    int row = names_find(NAMES_OF(unlikely, sizeof unlikely / sizeof unlikely[0]), name);
+
+    return row >= 0 && ms / 1000 >= unlikely[row].least_s && ms / 1000 <= unlikely[row].most_s
+               ? unlikely[row].unit
+               : NULL;
+}
+
 void attribute_get_duration(
     const struct reader *r, const xmlNode *node, const char *name, int64_t *ms)
 {
@@ -90,10 +111,18 @@ void attribute_get_duration(
     const char *expected;
     int64_t read_ms;
 
-    if (value != NULL && value_parse_duration(value, &read_ms, &expected)) {
-        *ms = read_ms;
-    } else if (value != NULL) {
+    if (value == NULL) {
+        return;
+    }
+    if (!value_parse_duration(value, &read_ms, &expected)) {
         attribute_report_invalid(r, node, name, value, expected);
+    } else if (spelling_lacks_unit(value) && (expected = find_likely_unit(name, read_ms)) != NULL) {
+        report_add_error(
+            r->report, BATON_INVALID, r->file, xml_line(node),
+            "<%s>: %s=\"%s\" would be seconds, which is hardly meant; add the unit, as in \"%s%s\"",
+            node->name, name, value, value, expected);
+    } else {
+        *ms = read_ms;
     }
 }
 

@@ -282,6 +282,19 @@ static void print_stray_folder(void *arg, const char *folder, const char *text)
     fprintf(stderr, "%s: warning: %s\n", config->file, text);
 }
 
+/* Without `arg`, a mistake is only a warning: a hook's settings must not hold back a reload. */
+static void report_hook_settings(void *arg, const struct baton_error *mistake)
+{
+    struct baton_error *all = arg;
+
+    if (all == NULL || mistake->code == BATON_NOT_FOUND) {
+        fprintf(stderr, "warning: %s\n", mistake->text);
+    } else {
+        all->code = mistake->code;
+        text_join(all->text, sizeof all->text, "\n", "%s", mistake->text);
+    }
+}
+
 /* An upgrade restarts batond only after this check, so a batond that could not open the journal
  * does not replace one that has it open. Most users can't look into the state directory. */
 static void check_journal(const struct config *config, struct baton_error *all)
@@ -306,8 +319,12 @@ enum baton_err check_configuration(
     struct loader_cache cache = {0};
     struct check check = {.cache = &cache, .running = running, .for_reload = for_reload};
     struct config *config = NULL;
+    struct baton_error of_hooks = {0};
     enum baton_err err = config_load_for_daemon(file, node, &config, error);
 
+    if (err == BATON_OK) { /* before the switch, as the daemon's user may not read the settings */
+        hook_folders_check_settings(config, report_hook_settings, for_reload ? NULL : &of_hooks);
+    }
     if (err == BATON_OK && config->user != NULL && geteuid() == 0) {
         /* Load the file again as the configured user, as the daemon does. */
         err = privileges_switch_user(config->user, error);
@@ -327,7 +344,7 @@ enum baton_err check_configuration(
     check_certificates(&check);
     hook_folders_find_stray(config, NULL, print_stray_folder, config);
     hook_folders_find_broken(config->hooks_directory, print_lint_warning, NULL);
-    *error = (struct baton_error){0};
+    *error = of_hooks;
     for (int i = 0; i < config->n_groups; i++) {
         check_group(&check, &config->group[i], error);
     }

@@ -295,6 +295,11 @@ static void log_broken_hook(void *daemon, const char *file, int line, const char
     daemon_log(daemon, WORLD_WARNING, NULL, "%s: %s", file, text);
 }
 
+static void log_hook_settings(void *daemon, const struct baton_error *mistake)
+{
+    daemon_log(daemon, WORLD_WARNING, NULL, "%s", mistake->text);
+}
+
 enum baton_err daemon_start_groups(struct daemon *daemon, struct baton_error *error)
 {
     const struct config *config = daemon->config->config;
@@ -302,6 +307,7 @@ enum baton_err daemon_start_groups(struct daemon *daemon, struct baton_error *er
 
     hook_folders_find_stray(config, NULL, log_stray_folder, daemon);
     hook_folders_find_broken(config->hooks_directory, log_broken_hook, daemon);
+    hook_folders_check_settings(config, log_hook_settings, daemon);
     if (err == BATON_OK && config->pool != NULL && !daemon->setup.shadow) {
         pool_mode_new(daemon);
         return BATON_OK;

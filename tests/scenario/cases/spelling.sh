@@ -43,7 +43,6 @@ walk() {
 nodes='<set node="server01" name="host" value="a"/><set node="server02" name="host" value="b"/>'
 etcd='<etcd><endpoint url="http://127.0.0.1:2379"/></etcd>'
 walk 30 0.5m <<END
-top <state keep="@"/>
 top <hooks deadline="@"/>
 top <controllers self="a" ttl="@">$etcd</controllers>
 top <controllers self="a" ttl="2m" renew="@">$etcd</controllers>
@@ -70,7 +69,6 @@ lua remediation = { own = { run = function() end, within = "@", deadline = "@" }
 lua remediation = { own = { run = action { name = "own", run = function() end, deadline = "@", retry = "@" } } }
 lua checks = { check { name = "own", timeout = "@", run = function() return true end } }
 evaluate all(active_unhealthy_for "@", witness_delay "@", service_down_for "@", preferred_healthy_for "@")
-evaluate within_hours { from = "01:00", to = "02:00", utc_offset = "-@" }
 call sleep "@"
 call deadline("@", now)
 call retry { pause = "@", run = now }
@@ -80,6 +78,26 @@ call ssh { node = node.name, timeout = "@", response_timeout = "@" }
 scenario at("@", kill_daemon { restart = "@" }), expect.outage { at_most = "@", from = "@" }
 scenario at(1, slow_start("server01", "@"), jump_clock("server01", "-@")), ends "@"
 words slow_stop server02 @ at @ pause
+END
+walk 86400 30s 7d <<<'top <state keep="@"/>'
+walk 2 3h30m 5.75 <<<'evaluate within_hours { from = "01:00", to = "02:00", utc_offset = "-@" }'
+
+# A number that is hardly meant as it would be read is refused, with the cause and an example.
+while IFS='|' read -r place text advice; do
+    if "$place" "$text" || ! grep -qF -- "$advice" output; then
+        fail "$place $text: $(tail -n 3 output)"
+    fi
+done <<END
+top|<state keep="30"/>|add the unit, as in "30d"
+top|<hooks deadline="10000"/>|as in "10000ms"
+top|<controllers self="a" renew="1500">$etcd</controllers>|as in "1500ms"
+top|<controllers self="a" ttl="3000">$etcd</controllers>|as in "3000ms"
+evaluate|within_hours { from = "22.30", to = "02:00" }|like "22:30"
+evaluate|within_hours { from = "01:00", to = "02:00", utc_offset = "+0200" }|hours of a time zone
+evaluate|within_hours { from = "01:00", to = "02:00", utc_offset = 7200 }|hours of a time zone
+evaluate|within_hours { from = "01:00", to = "02:00", utc_offset = 5.30 }|hours of a time zone
+words|at 22.30 pause|begins 22:30
+words|at 0300 pause|begins 22:30
 END
 if grep -rnE '(timeout|interval|lease|every|deadline) = "(number|integer)"' "$root/lua/fences"; then
     fail "a fence reads a duration as a plain number"

@@ -1,10 +1,12 @@
 /* Tests the parsing of dates, times and durations, including dates that don't exist. */
+#include "api/command.h"
 #include "api/datetime.h"
 #include "unit.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #define NOW_MS  INT64_C(1795521600000) /* 2026-11-24T12:00:00Z, 13:00 local time */
@@ -42,7 +44,7 @@ TEST(common_date_and_time_formats_are_parsed)
         ck_assert_msg(
             datetime_parse_past(dates[i].text, NOW_MS, &wall_ms, &error) == BATON_OK, "%s",
             error.text);
-        ck_assert_int_eq(wall_ms - NOW_MS, dates[i].ahead_ms);
+        ck_assert_int_eq(wall_ms, MAX(NOW_MS + dates[i].ahead_ms, DATETIME_FIRST_MS));
         ck_assert_msg(
             datetime_parse_future(dates[i].text, NOW_MS, &wall_ms, &error) == BATON_OK, "%s",
             error.text);
@@ -58,6 +60,57 @@ TEST(common_date_and_time_formats_are_parsed)
     ck_assert_int_eq(wall_ms - NOW_MS, HOUR_MS / 2);
     ck_assert_int_eq(datetime_parse_future("13:00", NOW_MS, &wall_ms, &error), BATON_OK);
     ck_assert_int_eq(wall_ms - NOW_MS, 24 * HOUR_MS);
+}
+
+TEST(a_number_that_may_be_a_time_of_day_is_refused)
+{
+    static const char *const unclear[] = {"0300", "22.30", "22", "90", "0", "22.30h", "0300h"};
+    static const char *const clear[] = {"90s", "22h", "1.5h", "2160h", "0.25s", "1h05m"};
+    struct baton_error error;
+    int64_t wall_ms;
+
+    for (int i = 0; i < COUNT(unclear); i++) {
+        ck_assert_int_eq(datetime_parse_past(unclear[i], NOW_MS, &wall_ms, NULL), BATON_INVALID);
+        ck_assert_int_eq(datetime_parse_until(unclear[i], NOW_MS, &wall_ms, &error), BATON_INVALID);
+        ck_assert_ptr_nonnull(strstr(error.text, "may be a time of day"));
+        ck_assert_ptr_nonnull(strstr(error.text, "give 03:00, +2h"));
+    }
+    ck_assert_int_eq(datetime_parse_future("+5", NOW_MS, &wall_ms, NULL), BATON_INVALID);
+    for (int i = 0; i < COUNT(clear); i++) {
+        ck_assert_int_eq(datetime_parse_future(clear[i], NOW_MS, &wall_ms, NULL), BATON_OK);
+    }
+}
+
+TEST(a_maintenance_until_a_date_includes_that_day)
+{
+    int64_t end_ms, next_ms;
+
+    ck_assert_int_eq(datetime_parse_until("2026-11-30", NOW_MS, &end_ms, NULL), BATON_OK);
+    ck_assert_int_eq(datetime_parse_until("2026-12-01 00:00", NOW_MS, &next_ms, NULL), BATON_OK);
+    ck_assert_int_eq(end_ms + 1, next_ms);
+}
+
+static enum baton_err parse_until(const char *json, bool in_query)
+{
+    json_t *given = json_pack("{s:o}", "until", json_loads(json, JSON_DECODE_ANY, NULL));
+    struct command command;
+    struct baton_error error;
+    enum baton_err err = command_parse(given, in_query, "until", NOW_MS, &command, &error);
+
+    json_decref(given);
+    return err;
+}
+
+TEST(the_api_takes_a_number_only_as_milliseconds_since_1970)
+{
+    ck_assert_int_eq(parse_until("1795557540000", false), BATON_OK);
+    ck_assert_int_eq(parse_until("\"1795557540000\"", true), BATON_OK);
+    ck_assert_int_eq(parse_until("\"0\"", true), BATON_OK); /* no limit */
+    ck_assert_int_eq(parse_until("\"1795557540\"", true), BATON_INVALID);
+    ck_assert_int_eq(parse_until("\"22.30\"", true), BATON_INVALID);
+    ck_assert_int_eq(parse_until("\"18\"", false), BATON_INVALID);
+    ck_assert_int_eq(parse_until("18", false), BATON_INVALID);
+    ck_assert_int_eq(parse_until("true", false), BATON_INVALID);
 }
 
 TEST(invalid_dates_and_times_are_refused)

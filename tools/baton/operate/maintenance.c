@@ -163,7 +163,7 @@ int command_maintenance(const struct args *args)
             "maintenance needs either --reason TEXT, which is shown in the status, or --end alone");
     }
     if (args->until != NULL &&
-        datetime_parse_future(args->until, datetime_now(), &until_ms, &error) != BATON_OK) {
+        datetime_parse_until(args->until, datetime_now(), &until_ms, &error) != BATON_OK) {
         return print_error(args, BATON_USAGE, "usage", "--until %s", error.text);
     }
     code =

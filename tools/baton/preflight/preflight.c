@@ -2,6 +2,7 @@
 #include "preflight.h"
 
 #include "baton/cli/context.h"
+#include "policy_loader/hook_folders.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -94,6 +95,12 @@ static void update_daemon(
     }
 }
 
+static void warn_hook_settings(void *arg, const struct baton_error *mistake)
+{
+    (void)arg;
+    fprintf(stderr, "warning: %s\n", mistake->text);
+}
+
 int command_preflight(const struct args *args)
 {
     struct context context;
@@ -111,6 +118,7 @@ int command_preflight(const struct args *args)
 
         update_daemon(args, context.config, result);
         code = print_result(args, result);
+        hook_folders_check_settings(context.config, warn_hook_settings, NULL);
     } else {
         code = print_error(args, BATON_USAGE, baton_err_name(error.code), "%s", error.text);
     }

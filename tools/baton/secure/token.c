@@ -1,4 +1,5 @@
 /* baton token: adds, lists and removes access tokens for the web page and the API. */
+#include "base/spelling.h"
 #include "baton/cli/baton.h"
 
 #include <libsmartcols.h>
@@ -8,13 +9,18 @@
 static enum baton_err parse_expiry(const char *text, int64_t *wall_ms, struct baton_error *error)
 {
     int64_t now_ms = datetime_now();
-    enum baton_err err = datetime_parse_future(text, now_ms, wall_ms, error);
 
-    return err != BATON_OK || *wall_ms > now_ms
-               ? err
-               : baton_fail(
-                     error, BATON_INVALID, "%s: must be in the future, like 90d, 12h or 2027-12-31",
-                     text);
+    if (spelling_lacks_unit(text)) {
+        return baton_fail(
+            error, BATON_INVALID, "%.40s: the number needs a unit, like 90d or 12h", text);
+    }
+    if (datetime_parse_future(text, now_ms, wall_ms, error) != BATON_OK) {
+        return BATON_INVALID;
+    }
+    return *wall_ms > now_ms ? BATON_OK
+                             : baton_fail(
+                                   error, BATON_INVALID,
+                                   "%s: must be in the future, like 90d, 12h or 2027-12-31", text);
 }
 
 static json_t *build_request(const char *route, const struct args *args)
@@ -27,11 +33,20 @@ static json_t *build_request(const char *route, const struct args *args)
 
 static void print_new_token(const struct args *args, const json_t *answer)
 {
+    int64_t now_ms = datetime_now(), expires_ms;
+    char span[DATE_SIZE];
+
     printf("%s\n", json_text_at(answer, "token"));
     if (isatty(STDERR_FILENO)) {
         fprintf(
             stderr, "Store this token: it is not shown again. It gives %s %s access.\n",
             args->arg[0], strcmp(args->role, "operator") == 0 ? "operator" : "read-only");
+    }
+    if (isatty(STDERR_FILENO) && args->expires != NULL &&
+        parse_expiry(args->expires, &expires_ms, NULL) == BATON_OK) {
+        fprintf(
+            stderr, "It expires in %s.\n",
+            date_format_duration(expires_ms - now_ms, span, sizeof span));
     }
 }
 

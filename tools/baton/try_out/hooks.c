@@ -4,6 +4,7 @@
 #include "config/config.h"
 #include "live/exec/hooks.h"
 #include "policy_loader/hook_folders.h"
+#include "policy_loader/hook_settings.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -20,24 +21,31 @@ static const char *const states[] = {
     [HOOKS_REFUSED] = "refused",
     [HOOKS_BROKEN] = "broken"};
 
-static json_t *file_to_json(const struct hooks_file *file, bool *ok)
+static json_t *file_to_json(
+    const struct config *config, const char *folder, const struct hooks_file *file, bool *ok)
 {
     const char *state = states[file->state], *why = file->why;
+    struct baton_error mistake;
 
+    if (file->state == HOOKS_ON &&
+        hook_settings_check(config, folder, file->name, &mistake) != BATON_OK) {
+        state = states[mistake.code == BATON_NOT_FOUND ? HOOKS_OFF : HOOKS_BROKEN];
+        why = mistake.text;
+    }
     *ok = *ok && (strcmp(state, "on") == 0 || strcmp(state, "off") == 0);
     return json_pack(
         "{s:s,s:s,s:s?}", "name", file->name, "state", state, "why", why[0] != '\0' ? why : NULL);
 }
 
 static json_t *event_to_json(
-    const char *directory, const char *event, const char *when, enum hook_role role, bool *ok)
+    const struct config *config, const char *event, const char *when, enum hook_role role, bool *ok)
 {
     char path[4096];
     struct hooks_folder folder;
     json_t *files = json_array(), *object;
     const char *refused;
 
-    snprintf(path, sizeof path, "%s/%s.d", directory, event);
+    snprintf(path, sizeof path, "%s/%s.d", config->hooks_directory, event);
     hooks_scan_directory(path, &folder);
     refused = folder.refused[0] != '\0' ? folder.refused : NULL;
     if (folder.error != 0 && folder.error != ENOENT) {
@@ -45,7 +53,7 @@ static json_t *event_to_json(
     }
     *ok = *ok && refused == NULL;
     for (int i = 0; i < folder.n; i++) {
-        json_array_append_new(files, file_to_json(&folder.file[i], ok));
+        json_array_append_new(files, file_to_json(config, path, &folder.file[i], ok));
     }
     object = json_pack(
         "{s:s,s:s,s:s,s:s?,s:o}", "event", event, "when", when, "role", role_names[role], "refused",
@@ -63,10 +71,10 @@ static void add_stray_folder(void *events, const char *folder, const char *text)
 }
 
 /* Adds the hook directories of custom events, which a policy defines. */
-static void add_custom_events(const char *directory, json_t *events, bool *ok)
+static void add_custom_events(const struct config *config, json_t *events, bool *ok)
 {
     struct dirent **entry = NULL;
-    int n = scandir(directory, &entry, NULL, alphasort);
+    int n = scandir(config->hooks_directory, &entry, NULL, alphasort);
 
     for (int i = 0; i < n; i++) {
         char *name = entry[i]->d_name;
@@ -79,7 +87,7 @@ static void add_custom_events(const char *directory, json_t *events, bool *ok)
                 json_array_append_new(
                     events,
                     event_to_json(
-                        directory, name, "custom event, if a policy runs it", HOOKS_CONFIRM, ok));
+                        config, name, "custom event, if a policy runs it", HOOKS_CONFIRM, ok));
             }
         }
         free(entry[i]);
@@ -212,13 +220,12 @@ int command_hooks(const struct args *args)
         const struct hooks_event *event = &hooks_events[i];
 
         json_array_append_new(
-            events,
-            event_to_json(config->hooks_directory, event->name, event->when, event->role, &ok));
+            events, event_to_json(config, event->name, event->when, event->role, &ok));
     }
     if (hook_folders_find_stray(config, NULL, add_stray_folder, events) > 0) {
         ok = false;
     }
-    add_custom_events(config->hooks_directory, events, &ok);
+    add_custom_events(config, events, &ok);
     hooks_find_user(NULL, true, &user, NULL);
     const char *default_user = user.name[0] != '\0' ? user.name : "the user of batond";
 
