@@ -829,6 +829,19 @@ static void limit_address_space(pid_t pid)
     ck_assert_int_eq(prlimit(pid, RLIMIT_AS, &limit, NULL), 0);
 }
 
+/* Makes the configuration larger than the room that limit_address_space leaves. */
+static void pad_configuration(void)
+{
+    char path[160];
+    FILE *file;
+
+    snprintf(path, sizeof path, "%s/baton.xml", folder);
+    file = fopen(path, "ae");
+    ck_assert_ptr_nonnull(file);
+    fprintf(file, "%*s", 6 << 20, "");
+    fclose(file);
+}
+
 TEST(daemon_exits_when_out_of_memory_and_resumes_after_restart)
 {
     int from;
@@ -846,6 +859,7 @@ TEST(daemon_exits_when_out_of_memory_and_resumes_after_restart)
     send_request("POST /v1/groups/mail/pause HTTP/1.0\r\nContent-Type: application/json\r\n"
                  "Content-Length: 22\r\n\r\n{\"reason\":\"new disks\"}");
     assert_output("\"ok\":true");
+    pad_configuration();
     check = suspend_reload_check(pid, true);
     limit_address_space(pid); /* batond reads its configuration after the check ends */
     kill(-check, SIGCONT);
