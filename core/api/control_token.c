@@ -4,7 +4,30 @@
 #include "api/http/api.h"
 #include "api/tokens.h"
 
+#include <stdlib.h>
 #include <string.h>
+
+#define REQUEST_DELAY_MS 10000 /* the longest time that a command waits for batond */
+
+/* Returns true if an earlier request like this one has made a token that is still valid. A time
+ * such as 90d gives another end with each request, but the same lifetime. */
+static bool is_repeated(
+    const struct tokens *tokens, const struct command *command, bool may_act, int64_t now_ms)
+{
+    for (int i = 0; i < tokens_count(tokens); i++) {
+        const struct token *token = tokens_get(tokens, i);
+        int64_t off_ms = (command->expires_ms - now_ms) - (token->expires_ms - token->created_ms);
+        bool has_same_life =
+            command->expires_ms != 0 && token->expires_ms != 0 && llabs(off_ms) < REQUEST_DELAY_MS;
+        bool has_expired = token->expires_ms != 0 && token->expires_ms <= now_ms;
+
+        if (strcmp(token->name, command->name) == 0) {
+            return token->may_act == may_act && !has_expired &&
+                   (token->expires_ms == command->expires_ms || has_same_life);
+        }
+    }
+    return false;
+}
 
 void control_token_add(struct control_client *client, const struct command *command)
 {
@@ -26,13 +49,20 @@ void control_token_add(struct control_client *client, const struct command *comm
             client, BATON_INVALID, "\"expires_ms\" must be ms since 1970, like 1795557540000");
         return;
     }
+    if (is_repeated(control->tokens, command, may_act, world->ops->wall_ms(world))) {
+        control_send_ok(
+            client, json_pack("{s:s,s:s,s:b}", "name", name, "role", role, "changed", false));
+        return;
+    }
     if (tokens_add(
             control->tokens, name, may_act, world->ops->wall_ms(world), command->expires_ms, text,
             &error) != BATON_OK) {
         control_send_failure(client, &error);
         return;
     }
-    control_send_ok(client, json_pack("{s:s,s:s,s:s}", "name", name, "role", role, "token", text));
+    control_send_ok(
+        client,
+        json_pack("{s:s,s:s,s:s,s:b}", "name", name, "role", role, "token", text, "changed", true));
 }
 
 void control_token_remove(struct control_client *client, const struct command *command)

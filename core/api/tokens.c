@@ -232,7 +232,9 @@ enum baton_err tokens_add(
     if (names_find(NAMES_OF(tokens->token, tokens->count), name) >= 0) {
         return baton_fail(
             error, BATON_REFUSED,
-            "there is a token \"%s\" already; remove it first, or choose another name", name);
+            "there is a token \"%s\" already, which has expired or has another role or expiry; "
+            "remove it first, or choose another name",
+            name);
     }
     if (tokens->count == TOKENS_MAX) {
         return baton_fail(

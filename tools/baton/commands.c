@@ -14,12 +14,16 @@ const struct command commands[] = {
      "      --user alice --password-file secret --unit redis-server \\\n"
      "      --address 10.9.0.100 --share /srv/shared --yes\n"
      "  baton new --servers mail01,mail02 --user 'EXAMPLE\\baton'\n"},
-    {"add", "[GROUP] HOST", 1, 2, command_add, "add a server as the last standby",
-     "First install the service on HOST, and mount any shared storage. If you agree,\n"
-     "Baton installs its ssh key on HOST, checks HOST and updates the configuration.\n"
-     "If all groups have the same servers, omit GROUP to add HOST to every group.\n",
+    {"add", "[GROUP] [HOST]", 0, 2, command_add,
+     "add a server, a fence, a side service or a receiver",
+     "HOST becomes the last standby. First install the service there, and mount any\n"
+     "shared storage. If all groups have the same servers, omit GROUP for all groups.\n"
+     "Without HOST, give --fence, --unit or --notify.\n",
      "  baton add server03\n"
-     "  baton add mail 10.9.0.3 --set address=10.9.1.3\n"},
+     "  baton add mail 10.9.0.3 --set address=10.9.1.3\n"
+     "  baton add mail --fence ipmi\n"
+     "  baton add mail --unit rspamd\n"
+     "  baton add --notify ops@example.org --mail-server relay.example.org\n"},
     {"replace", "NODE [HOST]", 1, 2, command_replace,
      "replace a server by another, or accept a reinstalled one",
      "HOST takes the place and the priority of NODE in all its groups.\n"
@@ -186,7 +190,7 @@ const struct command commands[] = {
      "create an access token for the web page and the API",
      "Prints the token only once: batond stores only its hash.\n",
      "  baton token add alice --role operator --expires 365d\n"
-     "  baton token add prometheus --role observer >/etc/prometheus/baton.token\n"},
+     "  baton token add prometheus --role observer --out /etc/prometheus/baton.token\n"},
     {"token list", "", 0, 0, command_token_list,
      "list the access tokens, and show the URL of the web page", NULL, "  baton token list\n"},
     {"token remove", "NAME", 1, 1, command_token_remove, "revoke a token at once", NULL,

@@ -442,7 +442,7 @@ static void find_missing_fence(const json_t *group, json_t *problems)
 
     if (json_is_false(json_object_get(group, "has_fence")) && !member_is_true(group, "shadow")) {
         APPEND(problem.cause, "There is no fence: a dead server needs a person.");
-        APPEND(problem.advice, "For a failover without a person, add a <fence> to the group.");
+        APPEND(problem.advice, "For a failover without a person, add one with baton add --fence.");
         problem_add(problems, &problem);
     }
 }

@@ -97,6 +97,21 @@ ok "it is switched on again" wait_for 60 power_is on "$ipmi_port"
 ok "the password is in no log" keeps_password
 check_history
 
+# The simulator has one BMC, which the two servers reach by two names.
+bmcs=(--fence ipmi --set user=baton --set "port=$ipmi_port" --set server01/address=127.0.0.1 --set server02/address=localhost)
+configure ''
+start_daemon batond.log
+wait_for 20 owner_is server01 || fail "server01 is not adopted"
+echo wrong >"$work/wrong"
+ok "baton add needs the password" add_is_refused --fence-password-file "${bmcs[@]}"
+ok "... the right one" add_is_refused "Unable to establish" "${bmcs[@]}" --fence-password-file "$work/wrong"
+bmcs+=(--fence-password-file "$work/bmc/password")
+ok "... and an answer for each server" add_is_refused "does not work for server02" "${bmcs[@]}" --set server02/address=127.0.0.2
+ok "baton add sets the fence up" add_changes true "${bmcs[@]}"
+ok "... with a private password" test "$(stat -c %a "$work/files-fence.secret")" = 600
+ok "... once" add_changes false "${bmcs[@]}"
+ok "... and notices another password" add_is_refused "another password" "${bmcs[@]}" --fence-password-file "$work/wrong"
+
 touch "$work/bmc/stuck"
 configure "$(element 20)"
 ok "an accepted power-off command is no proof" is_no_proof "the power is on"

@@ -30,6 +30,7 @@ answers() { # ANSWER: typed at the self-fencing prompt
     expect -f - -- "$1" "$LAB_DIR/lab" baton new records "${flags[@]}" --notify none --dry-run >"$LAB_DIR/said" 2>&1 <<'END'
 set timeout 200
 spawn -noecho {*}[lrange $argv 1 end]
+expect -exact "Which power fence" { send "\r" } default { exit 97 }
 expect -exact "Turn self-fencing on (y or n)? " { send -- "[lindex $argv 0]\r" } default { exit 99 }
 expect eof {} timeout { exit 98 }
 exit [lindex [wait] 3]

@@ -5,8 +5,10 @@
 . "$(dirname "$0")/../../able" expect
 # shellcheck source=tests/live/support/windows-test
 . "$(dirname "$0")/../support/windows-test" "$@"
-in_parts existing_mail finished_pair any_service new_cluster
-hosts_start && hosts_as_version_16 && hosts_configure && change 'lab.hurry() lab.open_ports()' || exit 1
+in_parts existing_mail finished_pair any_service new_cluster hyper_v
+hypervisors=()
+[ "$part" != hyper_v ] || hypervisors=(hv01=127.0.0.4)
+hosts_start "${hypervisors[@]}" && hosts_as_version_16 && hosts_configure && change 'lab.hurry() lab.open_ports()' || exit 1
 # Keep only the test's directory settings, and add a disabled group.
 sed -i '/<group/,/<\/group>/d; /<secret/d' "$work/baton.xml"
 sed -i '$d' "$work/baton.xml"
@@ -43,6 +45,7 @@ answer {clients use\? ?127.0.0.100} ""
 answer "Which share" {\\\\NAS01\\SmarterMail}
 answer "Which account" {NAS01\\mail}
 answer "Password of" {$(cat "$work/share.secret")}
+answer "Which power fence" none
 answer "self-fencing on" y
 answer "Name of the group" ""
 answer "Send messages" ""
@@ -140,6 +143,25 @@ any_service() {
     change 'lab.log, lab.server01.faults["start-service"] = {}, "denied" lab.crash(lab.server01, "MSSQL$ERP")'
     ok "a service that can't be restarted moves, with its address" wait_for 180 has_changed \
         "server01: address 127.0.0.100 removed.*server02: address 127.0.0.100/8 added; server02: service MSSQL.ERP Running"
+}
+
+hyper_v() {
+    local options=(--take-over "${share_login[@]}" --fence hyper-v --set host=127.0.0.4 --set user=baton
+        --set "server02/vm=Bob's <2>" --fence-password-file "$password")
+    change 'lab.two_vm = { name = "Bob\39s <2>", state = "Off", guest = "server02" }
+        lab.hv01.vms = { { name = "server01", state = "Running", guest = "server01" }, lab.two_vm }'
+    start_batond
+    require "batond runs" wait_for 20 test -S "$work/control.sock"
+    ok "a virtual machine that is off is refused" refuses "the fence does not work for server02" "${options[@]}"
+    ok "... and nothing is left" left_nothing
+    change 'lab.two_vm.state = "Running"'
+    require "baton new sets up the Hyper-V fence" new "${options[@]}"
+    ok "... and names its drill" printed "baton drill mail --fence"
+    ok "a repetition" new "${options[@]}"
+    ok "... changes nothing" printed "Nothing was changed"
+    change 'lab.log, lab.server01.faults.down = {}, true'
+    ok "a silent server is turned off, and replaced" wait_for 180 has_changed \
+        "hv01: vm server01 Off.*server02: service MailService Running"
 }
 
 # Runs the commands that baton new has printed last, as an administrator at the server's console.

@@ -84,7 +84,7 @@ check "self-fencing needs a share" refuses 1 "the group has no share" "${flags[@
 check "... and is refused in a container" refuses 1 "server01: the node has no kernel of its own" "${flags[@]}" \
     --share "$LAB_SHARE" --fence self --yes
 check "... where it is not offered" refuses 0 "Self-fencing is not possible" "${flags[@]}" --share "$LAB_SHARE" --dry-run
-check "another kind of fence refers to the manual" refuses 2 "baton-fencing(7)" "${flags[@]}" --fence ipmi --yes
+check "another kind of fence refers to the manual" refuses 2 "baton-fencing(7)" "${flags[@]}" --fence http --yes
 
 manual_hold_key server02
 wait_for 60 lab_on server02 test -e /tmp/held && lab_on server03 sh -c 'kill "$(cat /run/new.pid)"' &&
@@ -135,7 +135,7 @@ check "a user without sudo types one password" talk 1 "${as_root[@]:0:3}" bob "$
 check "... and reads what to do" grep -F "usermod -aG sudo bob" "$LAB_DIR/said"
 check "... none of these leaves anything" wait_for 60 is_as_before
 OPTIONS="--address 10.77.1.100" check "as root, who corrects an option" talk 1 "${as_root[@]}" "in no network" "$two" \
-    "own address" "$LAB_FLOATING" "[none]" "" "[redis-server]" cache "Send messages" "" "Go ahead" y
+    "own address" "$LAB_FLOATING" "[none]" "" "power fence" "" "[redis-server]" cache "Send messages" "" "Go ahead" y
 check "... and reads that the data would stay behind without a share" grep -F "cache can't fail over" "$LAB_DIR/said"
 check "... server01 serves alone" serves server01 server02
 
@@ -143,7 +143,7 @@ start_afresh
 on_both allow_root_login prohibit-password && lab_serve_on server02
 as_alice=("Which servers" "$one,$two" "[root]" alice "$key2" y "Password of alice" wrong "Password of alice" "$password"
     "[share]" "" "[redis-server.service]" "" "[6379]" "" "[$LAB_FLOATING]" "" "[none]" ""
-    "[redis-server]" "" "Send messages" "" "take over redis-server.service on server02? [")
+    "power fence" "" "[redis-server]" "" "Send messages" "" "take over redis-server.service on server02? [")
 state >"$LAB_DIR/before"
 check "declining the takeover aborts" talk 1 "${as_alice[@]}" n
 check "... leaves nothing" wait_for 60 is_as_before

@@ -22,7 +22,7 @@ const struct config_node *change_find_model(
     return node;
 }
 
-static const json_t *get_status(const struct change *change, int group)
+const json_t *change_get_status(const struct change *change, int group)
 {
     const json_t *status = json_find_item(
         json_object_get(change->status, "groups"), "name", change->group[group]->name);
@@ -33,7 +33,8 @@ static const json_t *get_status(const struct change *change, int group)
 static const json_t *get_node(const struct change *change, int group, const char *name)
 {
     return name != NULL
-               ? json_find_item(json_object_get(get_status(change, group), "nodes"), "name", name)
+               ? json_find_item(
+                     json_object_get(change_get_status(change, group), "nodes"), "name", name)
                : NULL;
 }
 
@@ -42,7 +43,7 @@ const json_t *change_find_old_status(const struct change *change, int group)
     return get_node(change, group, change->old);
 }
 
-static bool fetch_status(struct change *change)
+bool change_fetch_status(struct change *change)
 {
     json_decref(change->status);
     change->status = context_fetch_status(&change->daemon, change->wizard.existing, NULL);
@@ -102,13 +103,14 @@ bool change_runs_on_old(const struct change *change, int group)
     return json_bool_at(node, "owns_group") &&
            (strcmp(json_text_at(node, "status"), "running") == 0 ||
             (change->is_reinstalled &&
-             strcmp(json_text_at(get_status(change, group), "serves"), "yes") == 0));
+             strcmp(json_text_at(change_get_status(change, group), "serves"), "yes") == 0));
 }
 
 int change_find_owner(const struct change *change, int group)
 {
     return names_find(
-        NODES_OF(change->group[group]), json_text_at(get_status(change, group), "active_node"));
+        NODES_OF(change->group[group]),
+        json_text_at(change_get_status(change, group), "active_node"));
 }
 
 bool change_moves_only_addresses(const struct change *change, int group)
@@ -126,7 +128,7 @@ bool change_moves_only_addresses(const struct change *change, int group)
     return json_array_size(resources) > 0;
 }
 
-static bool is_wanted_running(const json_t *status)
+bool change_is_wanted_running(const json_t *status)
 {
     return !json_bool_at(status, "paused") && !json_bool_at(status, "stopped");
 }
@@ -159,7 +161,8 @@ static bool send_command(struct change *change, int group, const char *verb, jso
 static bool check_group(struct change *change, int index)
 {
     const char *name = change->group[index]->name;
-    const json_t *old = get_node(change, index, change->old), *status = get_status(change, index);
+    const json_t *old = get_node(change, index, change->old),
+                 *status = change_get_status(change, index);
 
     if (status == NULL) {
         return new_fail(
@@ -174,7 +177,7 @@ static bool check_group(struct change *change, int index)
     }
     if (must_move(change, index)) {
         return (json_find_item(json_object_get(status, "nodes"), "state", "Standby") != NULL &&
-                is_wanted_running(status)) ||
+                change_is_wanted_running(status)) ||
                new_fail(
                    &change->wizard, BATON_REFUSED,
                    "%s runs on %s, and can't move away now; see: baton status %s", name,
@@ -191,7 +194,7 @@ static bool check_group(struct change *change, int index)
 static void print_service(const struct change *change, int index)
 {
     const struct config_group *group = change->group[index];
-    const json_t *status = get_status(change, index);
+    const json_t *status = change_get_status(change, index);
     const char *active = json_text_at(status, "active_node");
     FILE *out = change->wizard.out;
 
@@ -282,7 +285,7 @@ static void print_plan(const struct change *change)
         print_service(change, i);
         print_queued_mail(change, i);
     }
-    if (change->removes_group && !json_bool_at(get_status(change, 0), "stopped")) {
+    if (change->removes_group && !json_bool_at(change_get_status(change, 0), "stopped")) {
         fprintf(
             wizard->out, "To end the service and free its address, first run: baton stop %s\n",
             change->group[0]->name);
@@ -295,9 +298,9 @@ static bool make_plan(struct change *change, const char *group, bool adds, const
     struct wizard *wizard = &change->wizard;
 
     change->daemon.socket = context_find_socket(wizard->args, wizard->existing);
-    if (!select_groups(change, group) || !fetch_status(change) ||
+    if (!select_groups(change, group) || !change_fetch_status(change) ||
         (adds && !(new_prepare_askpass(wizard) && change_inspect_server(change, host) &&
-                   fetch_status(change)))) {
+                   change_fetch_status(change)))) {
         return false;
     }
     for (int i = 0; i < change->n_groups; i++) {
@@ -310,10 +313,15 @@ static bool make_plan(struct change *change, const char *group, bool adds, const
 
 /* ---- Carrying it out ---- */
 
-static bool request_reload(struct change *change)
+bool change_activate(struct change *change)
 {
-    json_t *request = move_build_request(&change->daemon, "reload");
+    json_t *request;
 
+    if (new_is_in_pool(&change->wizard)) {
+        /* Another member may have booted while the plan was shown. */
+        return new_check_pool(&change->wizard) && new_restart_member(&change->wizard);
+    }
+    request = move_build_request(&change->daemon, "reload");
     if (change->removes_group) {
         json_object_set_new(request, "removes", text_to_json(change->group[0]->name));
     }
@@ -323,7 +331,8 @@ static bool request_reload(struct change *change)
 static bool apply_plan(struct change *change)
 {
     struct wizard *wizard = &change->wizard;
-    bool ok = (wizard->n_servers == 0 || change_prepare_server(change)) && fetch_status(change);
+    bool ok =
+        (wizard->n_servers == 0 || change_prepare_server(change)) && change_fetch_status(change);
 
     for (int i = 0; ok && i < change->n_groups; i++) {
         ok = !new_interrupted && check_group(change, i);
@@ -333,17 +342,10 @@ static bool apply_plan(struct change *change)
             change->has_moved |= ok;
         }
     }
-    if (ok && change->removes_group && is_wanted_running(get_status(change, 0))) {
+    if (ok && change->removes_group && change_is_wanted_running(change_get_status(change, 0))) {
         ok = change->has_paused = send_command(change, 0, "pause", json_object());
     }
-    if (!ok || new_interrupted || !change_write_config(change)) {
-        return false;
-    }
-    if (new_is_in_pool(wizard)) {
-        /* Another member may have booted while the plan was shown. */
-        return new_check_pool(wizard) && new_restart_member(wizard);
-    }
-    return request_reload(change);
+    return ok && !new_interrupted && change_write_config(change) && change_activate(change);
 }
 
 static const char *undo_changes(struct change *change)
@@ -365,12 +367,12 @@ static const char *undo_changes(struct change *change)
 
 static bool is_settled(const struct change *change, int group)
 {
-    const json_t *status = get_status(change, group), *node;
+    const json_t *status = change_get_status(change, group), *node;
     size_t i;
 
     json_array_foreach(json_object_get(status, "nodes"), i, node)
     {
-        bool is_new = change->wizard.n_servers > 0 &&
+        bool is_new = change->wizard.n_servers > 0 && !change->adds_parts &&
                       strcmp(json_text_at(node, "name"), change->wizard.server->name) == 0;
         bool is_barred =
             json_text_at(node, "maintenance")[0] != '\0' || json_bool_at(node, "lacks_data");
@@ -384,8 +386,7 @@ static bool is_settled(const struct change *change, int group)
     return true;
 }
 
-/* Waits until batond has checked the nodes, and prints the groups' headlines. */
-static void report_result(struct change *change)
+void change_report_result(struct change *change)
 {
     int64_t end_ms = client_now_ms() + READY_MS;
 
@@ -396,13 +397,13 @@ static void report_result(struct change *change)
     for (int i = 0; i < change->n_groups && !change->removes_group; i++) {
         const json_t *headline;
 
-        while (fetch_status(change) && !is_settled(change, i) && !new_interrupted &&
+        while (change_fetch_status(change) && !is_settled(change, i) && !new_interrupted &&
                client_now_ms() < end_ms) {
             usleep(POLL_US);
         }
         status_await_checks(&change->daemon, change->group[i]->name);
-        fetch_status(change);
-        headline = json_object_get(get_status(change, i), "headline");
+        change_fetch_status(change);
+        headline = json_object_get(change_get_status(change, i), "headline");
         fprintf(
             change->wizard.out, "%s %s. %s\n", change->group[i]->name,
             json_text_at(headline, "state"), json_text_at(headline, "text"));
@@ -422,6 +423,9 @@ static int run_change(struct change *change, const char *group, bool adds, const
          !new_fail(
              wizard, BATON_NOT_FOUND, "there is no %s. Begin with: baton new", wizard->file))) {
         return new_report_failure(wizard, NEW_UNTOUCHED);
+    }
+    if (change->adds_parts) {
+        return change_add_parts(change, group);
     }
     if (!adds && group == NULL && config_find_group(wizard->existing, change->old) != NULL) {
         group = change->old;
@@ -455,7 +459,7 @@ static int run_change(struct change *change, const char *group, bool adds, const
         }
     }
     change_clean_servers(change);
-    report_result(change);
+    change_report_result(change);
     new_print_pool_steps(wizard);
     return BATON_DONE;
 }
@@ -463,7 +467,7 @@ static int run_change(struct change *change, const char *group, bool adds, const
 static char *format_reason(const char *old, bool adds, const char *host)
 {
     if (old == NULL) {
-        return text_format_alloc("baton add %s", host);
+        return host != NULL ? text_format_alloc("baton add %s", host) : strdup("baton add");
     }
     return text_format_alloc("baton %s %s", adds ? "replace" : "remove", old);
 }
@@ -475,6 +479,7 @@ static int run_command(
     struct change change = {
         .daemon = {.reason = reason},
         .old = old,
+        .adds_parts = old == NULL && host == NULL,
         .saved = json_object(),
         .enabled = json_array(),
         .running = json_array(),
@@ -504,8 +509,39 @@ static int run_command(
     return code;
 }
 
+/* Returns why the options of `baton add` don't go together, or NULL. */
+static const char *find_misuse(const struct args *args, bool adds_parts)
+{
+    if (args->n_args == (adds_parts ? 2 : 0)) {
+        return "give either a HOST, or any of --fence, --unit and --notify";
+    }
+    if (text_equals(args->fence, NEW_NONE) || text_equals(args->notify, NEW_NONE)) {
+        return "baton add removes nothing: for that, edit the configuration and reload it";
+    }
+    if (args->units[0] == '\0' && (args->ports[0] != '\0' || args->page != NULL)) {
+        return "--port and --page need --unit";
+    }
+    if (args->notify == NULL && args->mail_server != NULL) {
+        return "--mail-server needs --notify";
+    }
+    if (args->fence[0] == '\0' &&
+        (args->fence_password_file != NULL || (adds_parts && args->n_sets > 0))) {
+        return "--fence-password-file, and --set without a HOST, need --fence";
+    }
+    return NULL;
+}
+
 int command_add(const struct args *args)
 {
+    bool adds_parts = args->fence[0] != '\0' || args->units[0] != '\0' || args->notify != NULL;
+    const char *misuse = find_misuse(args, adds_parts);
+
+    if (misuse != NULL) {
+        return print_error(args, BATON_USAGE, "usage", "%s\nTry: baton add --help", misuse);
+    }
+    if (adds_parts) {
+        return run_command(args, args_group_name(args), NULL, true, NULL);
+    }
     return run_command(
         args, args->n_args > 1 ? args->arg[0] : NULL, NULL, true, args->arg[args->n_args - 1]);
 }

@@ -6,19 +6,24 @@
  *   change_address.c  recognizes a server at a new address
  *   change_join.c     prepares and checks the new server
  *   change_member.c   `baton add` of a server that is a member already
+ *   change_parts.c    `baton add` of a fence, a side service or a receiver
+ *   change_unit.c     inspects and prepares that side service
  *   change_leave.c    takes Baton's files and keys off the old servers
  *
  * All that comes before the reload is undone if a step fails, except a move. */
 #pragma once
 
 #include "baton/cli/context.h"
+#include "baton/cli/xml_edit.h"
 #include "baton/wizard/new.h"
 
 struct change {
-    struct wizard wizard; /* its only server, if any, is the new one */
+    struct wizard wizard; /* its only server, if any, is the new one; see `adds_parts` */
     struct args daemon;   /* for requests to batond */
     const char *old;      /* the name of the server that goes, or NULL */
     bool removes_group;
+    bool adds_parts;     /* no server comes, and the wizard's servers are the group's nodes */
+    bool unit_follows;   /* the side service starts after the group's units */
     bool is_reinstalled; /* the new server is the old one's machine, and keeps its name */
     bool is_renumbered;  /* likewise, and only its address is new */
     int n_groups;
@@ -41,6 +46,15 @@ struct change {
 const struct config_node *change_find_model(
     const struct change *change, const struct config_group *group);
 
+bool change_fetch_status(struct change *change);
+/* Returns NULL unless batond guards that group. */
+const json_t *change_get_status(const struct change *change, int group);
+bool change_is_wanted_running(const json_t *status);
+/* Has batond load the written files. */
+bool change_activate(struct change *change);
+/* Waits until batond has checked the nodes, and prints the groups' headlines. */
+void change_report_result(struct change *change);
+
 /* Returns the old server in batond's status, or NULL. */
 const json_t *change_find_old_status(const struct change *change, int group);
 
@@ -56,6 +70,11 @@ bool change_moves_only_addresses(const struct change *change, int group);
 
 /* Builds and loads the new configuration, in memory. */
 bool change_edit_config(struct change *change);
+/* Its first and last step: fills `old_xml` and `xml`, and loads `xml` as `draft` and `wanted`. */
+bool change_read_config(struct change *change);
+bool change_load_edits(struct change *change);
+struct xml_span change_find_group(const char *text, const struct config_group *group);
+bool change_fail_edit(struct change *change, const char *file);
 bool change_write_config(struct change *change);
 /* Replaces the node's line in its known_hosts by `line`, which may be "". */
 bool change_write_host_key(struct change *change, const struct config_node *node, const char *line);
@@ -83,6 +102,18 @@ bool change_is_member(const struct config *config, const char *name, const char 
 /* Succeeds if such a host has the given fence settings, and batond uses it. Changes nothing. Prints
  * the result, and returns the exit code. */
 int change_confirm_member(struct wizard *wizard, const char *name, const char *host);
+
+/* ---- change_parts.c, change_unit.c ---- */
+
+/* `group` may be NULL. Prints the result, and returns the exit code. */
+int change_add_parts(struct change *change, const char *group);
+bool change_inspect_units(struct change *change, const char *units);
+/* Edits the text of the group's file. */
+void change_edit_units(const struct change *change, char **text);
+void change_print_units_plan(const struct change *change);
+bool change_prepare_units(struct change *change);
+/* Fails unless batond has seen that the group, with its new units, leaves no data behind. */
+bool change_observe_units(struct change *change);
 
 /* ---- change_leave.c ---- */
 

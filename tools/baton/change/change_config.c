@@ -2,7 +2,6 @@
 #include "change.h"
 
 #include "base/text.h"
-#include "baton/cli/xml_edit.h"
 #include "system/owner.h"
 
 #include <errno.h>
@@ -12,7 +11,7 @@
 
 static const struct xml_span everywhere = {0, SIZE_MAX};
 
-static struct xml_span find_group(const char *text, const struct config_group *group)
+struct xml_span change_find_group(const char *text, const struct config_group *group)
 {
     return xml_edit_find(text, everywhere, "group", "name", group->name);
 }
@@ -20,7 +19,7 @@ static struct xml_span find_group(const char *text, const struct config_group *g
 static struct xml_span find_node(
     const char *text, const struct config_group *group, const char *name)
 {
-    return xml_edit_find(text, find_group(text, group), "node", "name", name);
+    return xml_edit_find(text, change_find_group(text, group), "node", "name", name);
 }
 
 static const char *find_setting(const struct args *args, const char *name)
@@ -58,7 +57,7 @@ static void add_vm_settings(char **text, const struct config_group *group, const
 {
     char *key = text_format_alloc("%s/vm", node);
     char *xml = text_format_alloc("<set node=\"%s\" name=\"vm\" value=\"%s\"/>", node, node);
-    struct xml_span rest = find_group(*text, group);
+    struct xml_span rest = change_find_group(*text, group);
 
     for (int i = 0; i < group->n_fences; i++) {
         const struct site_element *fence = &group->fence[i];
@@ -68,7 +67,7 @@ static void add_vm_settings(char **text, const struct config_group *group, const
         if (strcmp(site_element_attribute(fence, "kind"), "hyper-v") == 0 && !has_vm) {
             xml_edit_append(text, xml_edit_find(*text, element, "host", NULL, NULL), xml);
         }
-        rest = (struct xml_span){element.begin + 1, find_group(*text, group).end};
+        rest = (struct xml_span){element.begin + 1, change_find_group(*text, group).end};
     }
     free(xml);
     free(key);
@@ -82,7 +81,7 @@ static bool edit_settings(struct change *change, char **text, const struct confi
     if (change->wizard.n_servers > 0) {
         add_vm_settings(text, group, node);
     }
-    rest = find_group(*text, group);
+    rest = change_find_group(*text, group);
     while ((set = xml_edit_find(*text, rest, "set", "node", node)).end != 0) {
         if (change->wizard.n_servers == 0) {
             xml_edit_remove(text, set);
@@ -91,35 +90,40 @@ static bool edit_settings(struct change *change, char **text, const struct confi
         } else {
             return false;
         }
-        rest.end = find_group(*text, group).end;
+        rest.end = change_find_group(*text, group).end;
     }
     return true;
 }
 
-static int find_next_priority(const struct config_group *group)
+static const struct config_node *find_last_node(const struct config_group *group)
 {
-    int next = 1;
+    const struct config_node *last = group->node;
 
-    for (int i = 0; i < group->n_nodes; i++) {
-        if (group->node[i].priority >= next) {
-            next = group->node[i].priority + 1;
-        }
+    for (int i = 1; i < group->n_nodes; i++) {
+        last = group->node[i].priority > last->priority ? &group->node[i] : last;
     }
-    return next;
+    return last;
 }
 
+/* Either all nodes have a priority, or none has, and their order in the file counts. */
 static void add_node(
     char **text, const struct config_group *group, const struct config_node *model,
     const char *name)
 {
-    struct xml_span node = find_node(*text, group, model->name);
-    struct xml_span login =
-        xml_edit_find(*text, node, config_transport_names[model->transport], NULL, NULL);
+    const struct config_node *last = find_last_node(group);
+    struct xml_span login = xml_edit_find(
+        *text, find_node(*text, group, model->name), config_transport_names[model->transport], NULL,
+        NULL);
+    struct xml_span previous = find_node(*text, group, last->name), node;
+    char *given = xml_edit_get(*text, previous, "priority"), priority[16];
     char *xml = text_format_alloc(
-        "<node name=\"%s\" address=\"\" priority=\"%d\">%.*s</node>", name,
-        find_next_priority(group), (int)(login.end - login.begin), *text + login.begin);
+        "<node name=\"%s\" address=\"\">%.*s</node>", name, (int)(login.end - login.begin),
+        *text + login.begin);
 
-    xml_edit_append(text, node, xml);
+    node = xml_edit_append(text, previous, xml);
+    snprintf(priority, sizeof priority, "%d", last->priority + 1);
+    xml_edit_set(text, node, "priority", given != NULL ? priority : NULL);
+    free(given);
     free(xml);
 }
 
@@ -168,7 +172,7 @@ static void edit_account(const struct change *change, char **text, const struct 
 static void remove_secrets(
     const struct change *change, char **text, const struct config_group *group)
 {
-    static const char *const kinds[] = {"windows", "share"};
+    static const char *const kinds[] = {"windows", "share", "fence"};
 
     for (size_t k = 0; k < sizeof kinds / sizeof kinds[0]; k++) {
         char *name = text_format_alloc("%s-%s", group->name, kinds[k]), *rest = strdup(*text);
@@ -188,18 +192,23 @@ static void remove_secrets(
     }
 }
 
+bool change_fail_edit(struct change *change, const char *file)
+{
+    return new_fail(
+        &change->wizard, BATON_REFUSED,
+        "%s can't be edited. Is it UTF-8? Edit it by hand, and run: baton reload", file);
+}
+
 static bool edit_group(struct change *change, char **text, const struct config_group *group)
 {
     if (find_node(*text, group, change_find_model(change, group)->name).end == 0) {
-        return new_fail(
-            &change->wizard, BATON_REFUSED,
-            "%s can't be edited. Is it UTF-8? Edit it by hand, and run: baton reload", group->file);
+        return change_fail_edit(change, group->file);
     }
     if (change->removes_group && xml_edit_find(*text, everywhere, "baton", NULL, NULL).end == 0) {
         free(*text);
         *text = NULL;
     } else if (change->removes_group) {
-        xml_edit_remove(text, find_group(*text, group));
+        xml_edit_remove(text, change_find_group(*text, group));
         remove_secrets(change, text, group);
     } else if (change->is_renumbered) {
         xml_edit_set(
@@ -214,7 +223,7 @@ static bool edit_group(struct change *change, char **text, const struct config_g
     return true;
 }
 
-bool change_edit_config(struct change *change)
+bool change_read_config(struct change *change)
 {
     const struct config *config = change->wizard.existing;
 
@@ -228,13 +237,16 @@ bool change_edit_config(struct change *change)
         }
         change->xml[i] = strdup(change->old_xml[i]);
     }
+    return true;
+}
+
+bool change_load_edits(struct change *change)
+{
+    const struct config *config = change->wizard.existing;
+
+    config_free(change->wanted);
+    change->n_drafts = 0;
     for (int i = 0; i < config->n_sources; i++) {
-        for (int k = 0; k < change->n_groups; k++) {
-            if (is_same_file(change->group[k]->file, config->source[i].file) &&
-                !edit_group(change, &change->xml[i], change->group[k])) {
-                return false;
-            }
-        }
         if (change->xml[i] != NULL) {
             change->draft[change->n_drafts++] =
                 (struct config_source){config->source[i].file, change->xml[i]};
@@ -242,6 +254,24 @@ bool change_edit_config(struct change *change)
     }
     return config_load_copy(
                change->draft, change->n_drafts, &change->wanted, &change->wizard.error) == BATON_OK;
+}
+
+bool change_edit_config(struct change *change)
+{
+    const struct config *config = change->wizard.existing;
+
+    if (!change_read_config(change)) {
+        return false;
+    }
+    for (int i = 0; i < config->n_sources; i++) {
+        for (int k = 0; k < change->n_groups; k++) {
+            if (is_same_file(change->group[k]->file, config->source[i].file) &&
+                !edit_group(change, &change->xml[i], change->group[k])) {
+                return false;
+            }
+        }
+    }
+    return change_load_edits(change);
 }
 
 /* Replaces a file, and keeps its owner. With NULL, renames it so that batond ignores it. */

@@ -41,8 +41,10 @@ struct args {
     const char *node, *kind, *search, *probe, *at;
     int64_t limit; /* --limit; 0 if the option was not given */
     int64_t seed, faults, depth, seeds, jobs, time_ms;
-    const char *servers, *user, *host_keys, *password_file, *address, *share, *fence;
+    const char *servers, *user, *host_keys, *password_file, *address, *share;
+    const char *fence_password_file;
     char units[ARGS_LIST_SIZE], ports[ARGS_LIST_SIZE]; /* comma-separated; empty if not given */
+    char fence[ARGS_LIST_SIZE];
     const char *with, *page, *mail_policy, *recipient, *same_files;
     const char *shape, *device, *directory, *notify, *mail_server;
     const char *share_user, *share_password_file;

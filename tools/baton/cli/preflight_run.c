@@ -98,7 +98,7 @@ static void on_check_done(
     }
 }
 
-static void start_checks(struct preflight *preflight)
+static void prepare_checks(struct preflight *preflight)
 {
     struct context *context = preflight->context;
     char *journal = text_format_alloc("%s/" JOURNAL_FILE, context->state);
@@ -137,8 +137,15 @@ static void start_checks(struct preflight *preflight)
            !context->stopped) {
         context_poll(context);
     }
-    for (int i = 0; i < context->n_groups; i++) {
-        readiness_run_all(preflight->run[i].readiness, CONCURRENT_CHECKS);
+}
+
+static void await_checks(const struct preflight *preflight)
+{
+    while (preflight->done < preflight->total && !preflight->context->stopped) {
+        context_poll(preflight->context);
+    }
+    if (is_progress_shown(preflight)) {
+        printf("\r\033[K");
     }
 }
 
@@ -201,13 +208,11 @@ json_t *preflight_run(const struct args *args, struct context *context)
     struct preflight preflight = {.args = args, .context = context};
     json_t *result = NULL;
 
-    start_checks(&preflight);
-    while (preflight.done < preflight.total && !context->stopped) {
-        context_poll(context);
+    prepare_checks(&preflight);
+    for (int i = 0; i < context->n_groups; i++) {
+        readiness_run_all(preflight.run[i].readiness, CONCURRENT_CHECKS);
     }
-    if (is_progress_shown(&preflight)) {
-        printf("\r\033[K");
-    }
+    await_checks(&preflight);
     if (context->stopped) {
         print_error(
             args, BATON_NO, "stopped", "stopped after %d of %d checks", preflight.done,
@@ -217,4 +222,49 @@ json_t *preflight_run(const struct args *args, struct context *context)
     }
     preflight_fini(&preflight);
     return result;
+}
+
+static json_t *list_checks(const struct run *run)
+{
+    json_t *all =
+        status_json_readiness(run->readiness, run->group->state, run->preflight->context->world);
+    json_t *checks = json_incref(json_object_get(all, "checks"));
+
+    json_decref(all);
+    return checks;
+}
+
+static bool is_selected(const json_t *check, const char *prefix, const char *node)
+{
+    return strncmp(json_text_at(check, "name"), prefix, strlen(prefix)) == 0 &&
+           (node == NULL || text_equals(json_text_at(check, "node"), node));
+}
+
+json_t *preflight_run_some(
+    const struct args *args, struct context *context, const char *prefix, const char *node)
+{
+    struct preflight preflight = {.args = args, .context = context};
+    json_t *checks, *check;
+    size_t i;
+
+    prepare_checks(&preflight);
+    preflight.total = 0;
+    checks = list_checks(preflight.run);
+    json_array_foreach(checks, i, check)
+    {
+        if (is_selected(check, prefix, node)) {
+            preflight.total++;
+            readiness_run_check(preflight.run->readiness, (int)i);
+        }
+    }
+    json_decref(checks);
+    await_checks(&preflight);
+    checks = list_checks(preflight.run);
+    for (i = json_array_size(checks); i-- > 0;) {
+        if (!is_selected(json_array_get(checks, i), prefix, node)) {
+            json_array_remove(checks, i);
+        }
+    }
+    preflight_fini(&preflight);
+    return checks;
 }

@@ -177,3 +177,68 @@ struct xml_span xml_edit_append(char **text, struct xml_span element, const char
     free(indent);
     return span;
 }
+
+/* Returns the last child element of `parent` that begins before the offset `limit`. */
+static struct xml_span find_last_child(const char *text, struct xml_span parent, size_t limit)
+{
+    struct xml_span child = {0, 0};
+    const char *at = strchr(skip_markup(text + parent.begin), '<');
+
+    while (at != NULL && at < text + limit && at[1] != '/') {
+        const char *end = skip_element(at);
+
+        if (get_closing(at) == NULL) {
+            child = (struct xml_span){(size_t)(at - text), (size_t)(end - text)};
+        }
+        at = strchr(end, '<');
+    }
+    return child;
+}
+
+/* Returns the malloc'd lines of `xml`, each after `indent`. */
+static char *indent_lines(const char *xml, const char *indent)
+{
+    char *lines;
+    size_t len;
+    FILE *out = open_memstream(&lines, &len);
+
+    for (const char *line = xml; *line != '\0'; line += strspn(line, "\n")) {
+        int width = (int)strcspn(line, "\n");
+
+        fprintf(out, "%s%.*s", indent, width, line);
+        line += width;
+    }
+    fclose(out);
+    return lines;
+}
+
+void xml_edit_add_child(
+    char **text, struct xml_span parent, struct xml_span before, const char *xml)
+{
+    const char *start = *text + parent.begin, *inside = skip_markup(start), *next;
+    struct xml_span last = find_last_child(*text, parent, parent.end);
+    struct xml_span previous =
+        before.end != 0 ? find_last_child(*text, parent, before.begin) : last;
+    size_t at = previous.end != 0 ? previous.end : (size_t)(inside - *text);
+    char *outer = copy_indent(*text, parent.begin), *indent, *lines;
+
+    if (last.end != 0 && find_line(*text, last.begin) > parent.begin) {
+        indent = copy_indent(*text, last.begin);
+    } else {
+        indent = text_format_alloc("%s  ", outer);
+    }
+    lines = indent_lines(xml, indent);
+    next = *text + at + strspn(*text + at, " \t");
+    if (inside[-2] == '/') {
+        replace_span(
+            text, (struct xml_span){at - 2, at},
+            text_format_alloc(
+                ">%s%s</%.*s>", lines, outer, (int)strcspn(start + 1, BLANKS "/"), start + 1));
+    } else {
+        at = is_comment(next) ? (size_t)(skip_markup(next) - *text) : at;
+        replace_span(text, (struct xml_span){at, at}, strdup(lines));
+    }
+    free(lines);
+    free(indent);
+    free(outer);
+}

@@ -27,3 +27,7 @@ void xml_edit_remove(char **text, struct xml_span element);
 /* Adds `xml` after an element and its comment, on a new line with the same indent. Returns its
  * span. */
 struct xml_span xml_edit_append(char **text, struct xml_span element, const char *xml);
+/* Adds the lines of `xml` to `parent`, with the indent of its children. They follow the last child
+ * that begins before `before`; with an `end` of 0, the very last. */
+void xml_edit_add_child(
+    char **text, struct xml_span parent, struct xml_span before, const char *xml);

@@ -1,9 +1,14 @@
 /* baton token: adds, lists and removes access tokens for the web page and the API. */
-#include "base/spelling.h"
 #include "baton/cli/baton.h"
 
+#include "base/spelling.h"
+#include "base/text.h"
+
+#include <errno.h>
 #include <libsmartcols.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 static enum baton_err parse_expiry(const char *text, int64_t *wall_ms, struct baton_error *error)
@@ -36,6 +41,16 @@ static void print_new_token(const struct args *args, const json_t *answer)
     int64_t now_ms = datetime_now(), expires_ms;
     char span[DATE_SIZE];
 
+    if (json_is_false(json_object_get(answer, "changed"))) {
+        fprintf(
+            stderr, "The token %s exists already, and is not shown again. Nothing was changed.\n",
+            args->arg[0]);
+        return;
+    }
+    if (args->out != NULL) {
+        printf("The token %s is in %s.\n", args->arg[0], args->out);
+        return;
+    }
     printf("%s\n", json_text_at(answer, "token"));
     if (isatty(STDERR_FILENO)) {
         fprintf(
@@ -48,6 +63,59 @@ static void print_new_token(const struct args *args, const json_t *answer)
             stderr, "It expires in %s.\n",
             date_format_duration(expires_ms - now_ms, span, sizeof span));
     }
+}
+
+/* Moves a new token from `answer` to the file of --out. Returns the exit code. */
+static int save_token(const struct args *args, json_t *answer)
+{
+    struct stat status;
+    char *line;
+    int cause, code;
+
+    if (json_is_false(json_object_get(answer, "changed"))) {
+        if (stat(args->out, &status) == 0 && status.st_size > 0) {
+            return BATON_DONE;
+        }
+        return print_error(
+            args, BATON_NO, "refused",
+            "the token exists, but is not in %s. For a new one, first run: baton token remove %s",
+            args->out, args->arg[0]);
+    }
+    line = text_format_alloc("%s\n", json_text_at(answer, "token"));
+    json_object_del(answer, "token");
+    umask(077);
+    cause = save_file(args->out, line, strlen(line)) ? 0 : errno;
+    free(line);
+    if (cause == 0) {
+        return BATON_DONE;
+    }
+    json_decref(client_request(args, build_request("POST /v1/tokens/remove", args), &code));
+    return print_error(args, BATON_NO, "io", "%s can't be written: %s", args->out, strerror(cause));
+}
+
+/* An existing file keeps its mode. */
+static bool is_public(const char *file)
+{
+    struct stat status;
+
+    return stat(file, &status) == 0 && S_ISREG(status.st_mode) && (status.st_mode & S_IROTH) != 0;
+}
+
+static int request_token(const struct args *args, json_t *request)
+{
+    int code;
+    json_t *answer = client_request(args, request, &code);
+
+    if (code == BATON_DONE && args->out != NULL) {
+        code = save_token(args, answer);
+    }
+    if (code == BATON_DONE && args->json) {
+        print_json(answer);
+    } else if (code == BATON_DONE) {
+        print_new_token(args, answer);
+    }
+    json_decref(answer);
+    return code;
 }
 
 int command_token_add(const struct args *args)
@@ -64,12 +132,17 @@ int command_token_add(const struct args *args)
     if (args->expires != NULL && parse_expiry(args->expires, &expires_ms, &error) != BATON_OK) {
         return print_error(args, BATON_USAGE, "usage", "--expires %s", error.text);
     }
+    if (args->out != NULL && is_public(args->out)) {
+        return print_error(
+            args, BATON_NO, "refused", "everybody can read %s. Run: chmod o-r %s", args->out,
+            args->out);
+    }
     request = build_request("POST /v1/tokens", args);
     json_object_set_new(request, "role", text_to_json(args->role));
     if (args->expires != NULL) {
         json_object_set_new(request, "expires_ms", json_integer((json_int_t)expires_ms));
     }
-    return client_run_request(args, request, print_new_token);
+    return request_token(args, request);
 }
 
 static void print_token_revoked(const struct args *args, const json_t *answer)

@@ -59,49 +59,11 @@ static bool detect_active_server(struct wizard *wizard)
     return true;
 }
 
-/* A proxy runs on all servers and must start at boot. A unit that Baton moves stays as it is,
- * because the permit bars it. The permit of a Windows service is its start type. */
-static bool must_change_autostart(const struct wizard *wizard, const struct new_server *server)
-{
-    if (wizard->shape == NEW_PROXY) {
-        return !server->enabled;
-    }
-    return wizard->on_windows && server->enabled;
-}
-
-static bool must_stop_service(const struct wizard *wizard, const struct new_server *server)
-{
-    return server->runs && server != wizard->owner && wizard->shape != NEW_PROXY;
-}
-
-static bool must_start_service(const struct wizard *wizard, const struct new_server *server)
-{
-    bool is_taken_over = server == wizard->owner && server->runs;
-    bool must_run = is_taken_over || wizard->shape == NEW_PROXY;
-
-    return must_run && !server->runs_all;
-}
-
-/* Checks that a running service's port is reachable. If the probe could not reach the port, Baton
- * would restart a healthy service and then move it. */
-static bool check_service_port(struct wizard *wizard)
-{
-    for (int i = 0; i < wizard->n_servers; i++) {
-        const struct new_server *server = &wizard->server[i];
-
-        if (!must_stop_service(wizard, server) && !new_check_ports(wizard, server)) {
-            return false;
-        }
-    }
-    return true;
-}
-
 /* ---- Printing and confirming the plan ---- */
 
 static void print_plan(const struct wizard *wizard)
 {
-    const struct new_server *server, *end = wizard->server + wizard->n_servers;
-    const struct new_server *preferred = new_get_ranked_server(wizard, 0);
+    const struct new_server *server, *preferred = new_get_ranked_server(wizard, 0);
     bool stays_unobserved = wizard->args->no_observe && !wizard->on_windows;
     bool fails_back = !new_keeps_data_local(wizard) && !stays_unobserved;
     FILE *out = wizard->out;
@@ -115,25 +77,13 @@ static void print_plan(const struct wizard *wizard)
     } else {
         fprintf(out, "\nBaton will:\n  - create the ssh key %s\n", wizard->key);
     }
+    new_print_secrets_plan(wizard);
     new_print_accounts_plan(wizard);
-    for (server = wizard->server; server < end; server++) {
-        if (must_change_autostart(wizard, server)) {
-            fprintf(
-                out, "  - %s %s at boot on %s\n", server->enabled ? "disable" : "enable",
-                server->boot_units, server->name);
-        }
-    }
+    new_print_boot_plan(wizard);
     new_print_mail_plan(wizard);
     new_print_queue_plan(wizard);
     fprintf(out, "  - check the servers, and undo these changes if a check fails\n");
-    for (server = wizard->server; server < end; server++) {
-        if (must_stop_service(wizard, server)) {
-            fprintf(
-                out, "  - STOP %s on %s: only one server may run it\n", wizard->unit, server->name);
-        } else if (must_start_service(wizard, server)) {
-            fprintf(out, "  - start %s on %s\n", wizard->unit, server->name);
-        }
-    }
+    new_print_service_plan(wizard);
     fprintf(
         out, "  - write the group %s to %s, and its policy to %s\n", wizard->group, wizard->file,
         strrchr(wizard->policy, '/') + 1);
@@ -154,6 +104,7 @@ static void print_plan(const struct wizard *wizard)
             wizard->floating);
     }
     new_print_observation_plan(wizard, server);
+    new_print_power_plan(wizard);
     if (wizard->has_fence && wizard->shape != NEW_PROXY) {
         fprintf(
             out, "  - let the active server %s if it can reach neither batond nor the share\n",
@@ -321,12 +272,7 @@ static bool prepare_server(struct wizard *wizard, struct new_server *server)
             return false;
         }
     }
-    if (!new_set_soft_bounce(wizard, server)) {
-        return false;
-    }
-    server->boot_changed = must_change_autostart(wizard, server);
-    return !server->boot_changed ||
-           new_control_service(wizard, server, server->enabled ? "disable" : "enable");
+    return new_set_soft_bounce(wizard, server) && new_set_autostart(wizard, server);
 }
 
 static bool apply_plan(struct wizard *wizard)
@@ -339,49 +285,18 @@ static bool apply_plan(struct wizard *wizard)
              new_expect_preflight(wizard, server, server->account, wizard->group);
     }
     ok = ok && new_hold_signals(wizard) && run_preflight(wizard) && new_hold_signals(wizard);
-    for (server = wizard->server; ok && server < end; server++) {
-        if (must_stop_service(wizard, server)) {
-            ok = new_control_service(wizard, server, "stop");
-            server->stopped = true;
-        }
-    }
-    ok = ok && new_share_queue(wizard);
-    for (server = wizard->server; ok && server < end; server++) {
-        if (must_start_service(wizard, server)) {
-            ok = new_control_service(wizard, server, "start");
-        }
-    }
+    ok = ok && new_stop_standbys(wizard) && new_share_queue(wizard) && new_start_service(wizard);
     ok = ok && new_restore_autostart(wizard) && new_commit_config(wizard);
     new_release_signals();
     return ok;
-}
-
-static bool restore_server(struct wizard *wizard, struct new_server *server)
-{
-    if (!wizard->on_windows) {
-        return new_undo_server(wizard, server);
-    }
-    return !server->boot_changed ||
-           new_control_service(wizard, server, server->enabled ? "enable" : "disable");
 }
 
 /* Undoes the changes made so far, and prints those that remain. Preserves `wizard->error`. */
 static bool undo_changes(struct wizard *wizard)
 {
     struct baton_error cause = wizard->error;
-    bool all = true;
+    bool all = new_restore_servers(wizard);
 
-    for (struct new_server *server = wizard->server; server < wizard->server + wizard->n_servers;
-         server++) {
-        if (!restore_server(wizard, server)) {
-            fprintf(wizard->out, "Could not undo a change: %s\n", wizard->error.text);
-            all = false;
-        }
-        if (server->stopped) { /* Starting the service again would run it on two servers. */
-            fprintf(wizard->out, "%s stays stopped on %s.\n", wizard->unit, server->name);
-            all = false;
-        }
-    }
     if (!new_remove_files(wizard)) {
         fprintf(wizard->out, "Could not undo a change: %s\n", wizard->error.text);
         all = false;
@@ -568,19 +483,23 @@ static bool observe_service(struct wizard *wizard, const struct args *args, json
     return ok;
 }
 
+bool new_await_observation(struct wizard *wizard, const struct args *args, json_t **status)
+{
+    fprintf(wizard->out, "Waiting until %s runs, and its standby is healthy.\n", wizard->group);
+    return wait_until_healthy(wizard, args, status) &&
+           (!new_needs_observation(wizard, get_group(*status)) ||
+            observe_service(wizard, args, status));
+}
+
 static bool finish_set_up(struct wizard *wizard, const struct args *args)
 {
     json_t *status = NULL;
-    bool ok;
+    bool ok = new_await_observation(wizard, args, &status);
 
-    fprintf(wizard->out, "Waiting until %s runs, and its standby is healthy.\n", wizard->group);
-    ok = wait_until_healthy(wizard, args, &status);
-    if (ok && new_needs_observation(wizard, get_group(status))) {
-        ok = observe_service(wizard, args, &status);
-    }
     if (ok) {
         print_findings(wizard, get_group(status));
-        ok = new_check_data(wizard, get_group(status));
+        ok = new_check_data(wizard, get_group(status)) &&
+             (wizard->power.kind == NULL || new_check_power(wizard, get_group(status), 0));
     }
     if (ok) {
         print_readiness(wizard);
@@ -644,19 +563,31 @@ static bool start_group(struct wizard *wizard)
     return ok;
 }
 
-/* Returns the exit code. --yes starts no drill, because that would interrupt clients unasked. */
-static int offer_drill(struct wizard *wizard)
+/* --yes starts no drill, because that would interrupt clients unasked. */
+int new_offer_drill(struct wizard *wizard)
 {
     struct args args = new_make_daemon_args(wizard);
 
-    fprintf(
-        wizard->out,
-        "\nTo test the standby: baton drill %s --wait\n"
-        "The drill watches the service for about 10 s, restarts it in place, and moves it to the\n"
-        "standby and back. Clients are interrupted three times, briefly.\n",
-        wizard->group);
+    args.test_fence = wizard->power.kind != NULL;
+    if (args.test_fence) {
+        fprintf(
+            wizard->out,
+            "\nTo test the fence: baton drill %s --fence --wait\n"
+            "The drill SWITCHES the active server OFF, lets the standby take over, and moves the\n"
+            "service back. Only that proves that the fence switches off the right machine.\n",
+            wizard->group);
+    } else {
+        fprintf(
+            wizard->out,
+            "\nTo test the standby: baton drill %s --wait\n"
+            "The drill watches the service for about 10 s, restarts it in place, and moves it to "
+            "the\n"
+            "standby and back. Clients are interrupted three times, briefly.\n",
+            wizard->group);
+    }
     if (args.yes || !new_can_prompt(wizard) ||
-        !new_prompt_yes_no(wizard, "Run the drill now?", "")) {
+        !new_prompt_yes_no(
+            wizard, args.test_fence ? "Run the fence drill now?" : "Run the drill now?", "")) {
         return BATON_DONE;
     }
     args.arg = (char *[]){wizard->group};
@@ -670,8 +601,9 @@ static int offer_drill(struct wizard *wizard)
 static int create_group(struct wizard *wizard)
 {
     if (!new_check_pool(wizard) || !new_prepare_askpass(wizard) || !new_prompt_all(wizard) ||
-        !detect_active_server(wizard) || !check_service_port(wizard) || !new_check_mail(wizard) ||
-        !new_check_queue(wizard) || !new_choose_recipient(wizard) || !new_choose_accounts(wizard)) {
+        !detect_active_server(wizard) || !new_check_service_ports(wizard) ||
+        !new_check_mail(wizard) || !new_check_queue(wizard) || !new_choose_recipient(wizard) ||
+        !new_choose_accounts(wizard)) {
         return new_report_failure(wizard, NEW_UNTOUCHED);
     }
     new_build_paths(wizard);
@@ -710,7 +642,7 @@ static int create_group(struct wizard *wizard)
     if (!start_group(wizard)) {
         return new_report_failure(wizard, "The configuration and its files were kept.");
     }
-    return wizard->is_ready ? offer_drill(wizard) : BATON_DONE;
+    return wizard->is_ready ? new_offer_drill(wizard) : BATON_DONE;
 }
 
 static int run_wizard(struct wizard *wizard)

@@ -4,9 +4,11 @@
  *   new_wizard.c     setup, errors and requests to batond; also for change.h
  *   new_existing.c   compares the options with a group that exists already
  *   new_observe.c    has batond observe the service's files, and judges the result
+ *   new_trial.c      tries a new element in a temporary configuration
  *   connect/         logs in to the servers, and gives Baton an account and a key there
  *   inspect/         finds out what the servers have and run, and validates what they report
  *   ask/             proposes answers, asks the questions, and validates the answers
+ *   fence/           chooses the fences, and tries a power fence
  *   write/           changes this machine and the servers, and undoes the changes
  *   scripts/         the functions that run on a server
  *
@@ -14,6 +16,7 @@
  * is installed, undo_changes reverts the earlier steps. */
 #pragma once
 
+#include "base/text.h"
 #include "baton/cli/baton.h"
 #include "config/config.h"
 
@@ -28,6 +31,9 @@
 #define NEW_MAIL_POLICY "postfix-floating-ip"
 #define NEW_NLB_POLICY  "smartermail-nlb"
 #define NEW_OUTPUT_SIZE 65536
+#define NEW_TRIAL       "trial" /* the name of a trial's group and secret */
+
+struct context;
 
 enum new_shape {
     NEW_SHARE = 0, /* The service moves between servers; its data are on a file share. */
@@ -75,6 +81,24 @@ struct new_server {
     bool has_unknown_change; /* A change has not reported its undo. */
 };
 
+/* A power fence; see fence/power.h. */
+struct new_power {
+    const char *kind;         /* of the <fence>; NULL: there is none */
+    char name[NEW_WORD_SIZE]; /* the agent, or else the kind */
+    json_t *settings;         /* strings, by NAME or NODE/NAME */
+    json_t *earlier;          /* the settings of a fence that has failed its trial, or NULL */
+    const char *asked;        /* the setting that the current question is about */
+    bool is_complete;
+    char *password;     /* NULL: none */
+    const char *secret; /* the name of the password's <secret> */
+};
+
+struct new_secret {
+    char name[64], file[80]; /* The file is in the configuration's directory. */
+    const char *value;
+    char *written; /* the file's path, while it exists */
+};
+
 struct wizard {
     const struct args *args;
     FILE *out; /* Stream for messages: stdout, or stderr with --json. */
@@ -112,7 +136,11 @@ struct wizard {
     bool has_fence;    /* The new group gets self-fencing or ARP fencing. */
 
     char notify[4 * NEW_WORD_SIZE], mail_server[NEW_WORD_SIZE]; /* Empty: no new <notify>. */
-    char *webhook_file; /* The file with a webhook's URL, once it is written. */
+    const char *webhook_secret;
+
+    struct new_power power;
+    struct new_secret secret[2]; /* of the fence and the webhook */
+    int n_secrets;
 
     bool on_windows, has_nlb;
     bool needs_setup; /* Preflight found that SmarterMail does not use the share yet. */
@@ -134,6 +162,23 @@ extern volatile sig_atomic_t new_interrupted;
 
 /* Prints the preflight checks that did not pass, and returns how many of them prevent the setup. */
 int new_report_checks(struct wizard *wizard, const json_t *checks);
+/* Waits until the group is healthy, and has batond observe it if needed. Replaces `*status`. */
+bool new_await_observation(struct wizard *wizard, const struct args *args, json_t **status);
+/* Names the drill, with a power fence that of the fence, and offers it. Returns the exit code. */
+int new_offer_drill(struct wizard *wizard);
+
+/* ---- new_trial.c ---- */
+
+/* Writes a configuration of `xml`: a <group>, or other children of <baton>. `secret` may be NULL.
+ * new_remove_trial must follow, also after a failure. */
+bool new_write_trial(
+    struct wizard *wizard, const char *xml, const char *secret, char file[NEW_WORD_SIZE]);
+/* Also removes the file's name from the wizard's error. */
+void new_remove_trial(struct wizard *wizard);
+/* Like those two, but the configuration is also loaded. */
+bool new_open_trial(
+    struct wizard *wizard, const char *xml, const char *secret, struct context *trial);
+void new_close_trial(struct wizard *wizard, struct context *trial);
 
 /* ---- new_wizard.c ---- */
 
@@ -160,6 +205,10 @@ const struct config_group *new_find_existing(struct wizard *wizard);
 /* Succeeds if the group agrees with all given options, is guarded, is not down, and passes
  * new_check_data. Changes nothing. Prints the result, and returns the exit code. */
 int new_confirm_existing(struct wizard *wizard, const struct config_group *group);
+/* Lists the units of --unit that the group lacks. If it has all, compares --port and --page. */
+void new_find_missing_units(
+    struct wizard *wizard, const struct config_group *group, char missing[ARGS_LIST_SIZE],
+    struct text_buffer *differences);
 
 /* ---- new_observe.c ---- */
 
@@ -178,6 +227,10 @@ bool new_check_data(struct wizard *wizard, const json_t *group);
 const struct config_node *new_find_member(const struct config_group *group, const char *host);
 /* Returns the first of the group's servers that admits Baton's key, or NULL. */
 struct new_server *new_connect_member(struct wizard *wizard, const struct config_group *group);
+/* Makes the group's nodes the wizard's servers, and logs in to none. */
+void new_list_members(struct wizard *wizard, const struct config_group *group);
+/* Returns the result of getaddrinfo. */
+int new_resolve_host(const char *host, char address[INET6_ADDRSTRLEN]);
 bool new_add_server(struct wizard *wizard, const char *host);
 bool new_connect_server(struct wizard *wizard, struct new_server *server);
 bool new_check_user_name(struct wizard *wizard, const char *name);
@@ -219,6 +272,7 @@ bool new_confirm(
 /* Prompts without echo for the password of `account`, and names the servers that get it: those from
  * index `first` on. Returns it malloc'd, or NULL at EOF. */
 char *new_prompt_password(struct wizard *wizard, const char *account, int first);
+char *new_prompt_hidden(struct wizard *wizard, const char *prompt);
 
 /* ---- ask/new_units.c ---- */
 
@@ -336,16 +390,75 @@ bool new_check_interfaces(struct wizard *wizard);
 bool new_set_disk(struct wizard *wizard, const char *answer);
 bool new_set_mount_point(struct wizard *wizard, const char *answer);
 
-/* ---- ask/new_fence.c ---- */
+/* ---- fence/ ---- */
 
 /* Returns the fence that needs no hardware: "arp" if only the address moves, else "self". */
 const char *new_choose_fence(const struct wizard *wizard);
-bool new_set_fence(struct wizard *wizard, const char *answer);
-/* Prints advice on fencing, and describes self-fencing or ARP fencing if the servers support it.
- * Fails if they don't and --fence requests it. `is_answered`: that option is given and valid. */
-bool new_review_fencing(struct wizard *wizard, bool is_answered, bool *offered);
+bool new_is_fence_given(const struct args *args, const char *kind);
+/* Sets `has_fence` and `power` from --fence and its options. The servers must have their names. */
+bool new_read_fence_options(struct wizard *wizard);
+/* Completes and tries the power fence, if any. After a failure, a person may try again. */
+bool new_settle_power(struct wizard *wizard);
+bool new_prompt_fences(struct wizard *wizard);
+/* The group must have its name. */
+void new_plan_power_secret(struct wizard *wizard);
+void new_print_power_plan(const struct wizard *wizard);
 /* Prints what the new group does if its active server does not answer. */
 void new_summarize_fencing(const struct wizard *wizard);
+/* Prints the <fence> without a final newline. `secret` names the password, or is NULL. */
+void new_print_power(
+    const struct wizard *wizard, const char *secret, const char *indent, FILE *out);
+/* Returns the index of the group's fence of the same kind and agent, or -1. */
+int new_find_power(const struct wizard *wizard, const struct config_group *group);
+/* Appends a line for each setting that differs from those of that fence. */
+void new_compare_power(
+    const struct wizard *wizard, const struct config_group *group, struct text_buffer *differences);
+/* Takes the group's status, and fails if batond can't use the fence with this index. */
+bool new_check_power(struct wizard *wizard, const json_t *group, int index);
+
+/* ---- ask/new_receiver.c ---- */
+
+/* Sets `notify`. An answer that begins with a slash is a file with that value. */
+bool new_set_receiver(struct wizard *wizard, const char *answer);
+/* Gets the mail server, or plans the webhook's secret. */
+bool new_complete_receiver(struct wizard *wizard);
+bool new_prompt_receiver(struct wizard *wizard);
+bool new_has_webhook(const struct wizard *wizard);
+/* Returns true if the existing configuration has this receiver. */
+bool new_has_receiver(const struct wizard *wizard);
+/* Prints the <notify> without a final newline. `secret` names a webhook's URL. */
+void new_print_receiver(const struct wizard *wizard, const char *secret, FILE *out);
+/* Sends a test message to the new receiver alone. */
+bool new_try_receiver(struct wizard *wizard);
+
+/* ---- inspect/new_installation.c ---- */
+
+/* Fails if this machine lacks something that the wizard or batond needs. Needs `on_windows`. */
+bool new_check_installation(struct wizard *wizard);
+
+/* ---- write/new_service.c ---- */
+
+/* These bring the units into the state in which Baton takes them over. `owner` must be set. */
+bool new_check_service_ports(struct wizard *wizard);
+void new_print_boot_plan(const struct wizard *wizard);
+void new_print_service_plan(const struct wizard *wizard);
+bool new_set_autostart(struct wizard *wizard, struct new_server *server);
+bool new_stop_standbys(struct wizard *wizard);
+bool new_start_service(struct wizard *wizard);
+/* Undoes the changes on all servers. Prints those that remain, and then returns false. */
+bool new_restore_servers(struct wizard *wizard);
+
+/* ---- write/new_secret.c ---- */
+
+/* Chooses a free name that begins with `name`, and the file NAME SUFFIX.secret. Returns the name.
+ * Borrows `value`. */
+const char *new_plan_secret(
+    struct wizard *wizard, const char *name, const char *suffix, const char *value);
+void new_print_secrets_plan(const struct wizard *wizard);
+bool new_write_secrets(struct wizard *wizard, const char *folder);
+void new_remove_secrets(struct wizard *wizard);
+/* Gives a file to the user of that configuration's batond. */
+bool new_chown_to_batond(struct wizard *wizard, struct config *config, const char *path);
 
 /* ---- ask/new_controller.c ---- */
 
@@ -580,9 +693,10 @@ bool new_write_private(struct wizard *wizard, const char *path, const char *text
 char *new_read_file(struct wizard *wizard, const char *path);
 /* Returns true if some Linux server does not have a key of Baton yet. */
 bool new_needs_key(const struct wizard *wizard);
-bool new_has_webhook(const struct wizard *wizard);
 bool new_load_config(struct wizard *wizard);
 void new_build_paths(struct wizard *wizard);
+/* Prints a line for each unit, which begins with `before`. */
+void new_print_units(const struct wizard *wizard, FILE *out, const char *before);
 void new_print_group(const struct wizard *wizard, FILE *out);
 /* Writes the policy, the ssh key and known hosts or the passwords, and the draft: the complete new
  * configuration under a temporary name. */

@@ -5,7 +5,6 @@
 
 #include "base/text.h"
 #include "baton/cli/context.h"
-#include "live/secret.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -321,6 +320,12 @@ static void compare_servers(struct comparison *c, const char *given)
     json_decref(hosts);
 }
 
+static bool has_unit(const struct comparison *c, const char *given)
+{
+    return lists_unit(c->group, c->values, "unit", given) ||
+           is_alias(c->wizard->args, c->group, c->values, given);
+}
+
 /* Returns the number of given units. */
 static size_t compare_units(struct comparison *c, const char *option, const char *given)
 {
@@ -330,8 +335,7 @@ static size_t compare_units(struct comparison *c, const char *option, const char
     for (size_t i = 0; i < count; i++) {
         const char *unit = json_string_value(json_array_get(units, i));
 
-        if (!lists_unit(c->group, c->values, "unit", unit) &&
-            !is_alias(c->wizard->args, c->group, c->values, unit)) {
+        if (!has_unit(c, unit)) {
             add_difference(c, option, unit);
         }
     }
@@ -339,20 +343,11 @@ static size_t compare_units(struct comparison *c, const char *option, const char
     return count;
 }
 
-static void compare_service(struct comparison *c, const struct args *args)
+static void compare_probes(struct comparison *c, const struct args *args)
 {
-    size_t i, n_named = compare_units(c, "unit", args->units);
-    json_t *ports, *port;
+    json_t *ports = split_list(args->ports, ", "), *port;
+    size_t i;
 
-    if (!text_equals(args->with, NEW_NONE)) {
-        compare_units(c, "with", args->with);
-    } else if (n_named > 0 && get_value(c->values, "unit", n_named) != NULL) {
-        add_difference(c, "with", NEW_NONE);
-    }
-    if (new_has_policy(c->group, NEW_NLB_POLICY)) {
-        return; /* That policy has its own probes. */
-    }
-    ports = split_list(args->ports, ", ");
     json_array_foreach(ports, i, port)
     {
         compare_option(c, "port", json_string_value(port));
@@ -361,35 +356,65 @@ static void compare_service(struct comparison *c, const struct args *args)
     compare_option(c, "page", args->page);
 }
 
-static void compare_fence(struct comparison *c, const char *given)
+static void compare_service(struct comparison *c, const struct args *args)
+{
+    size_t n_named = compare_units(c, "unit", args->units);
+
+    if (!text_equals(args->with, NEW_NONE)) {
+        compare_units(c, "with", args->with);
+    } else if (n_named > 0 && get_value(c->values, "unit", n_named) != NULL) {
+        add_difference(c, "with", NEW_NONE);
+    }
+    if (!new_has_policy(c->group, NEW_NLB_POLICY)) { /* That policy has its own probes. */
+        compare_probes(c, args);
+    }
+}
+
+void new_find_missing_units(
+    struct wizard *wizard, const struct config_group *group, char missing[ARGS_LIST_SIZE],
+    struct text_buffer *differences)
+{
+    struct comparison c = {wizard, group, describe_group(group), *differences};
+    json_t *units = split_units(group, wizard->args->units), *unit;
+    size_t i;
+
+    json_array_foreach(units, i, unit)
+    {
+        if (!has_unit(&c, json_string_value(unit))) {
+            names_append(missing, ARGS_LIST_SIZE, json_string_value(unit));
+        }
+    }
+    if (missing[0] == '\0') {
+        compare_probes(&c, wizard->args);
+    }
+    *differences = c.differences;
+    json_decref(units);
+    json_decref(c.values);
+}
+
+static bool compare_fences(struct comparison *c)
 {
     struct wizard *wizard = c->wizard;
 
     wizard->shape = has_value(c->values, "shape", "proxy") ? NEW_PROXY : NEW_SHARE;
-    if (given != NULL && new_set_fence(wizard, given)) {
-        given = wizard->has_fence ? new_choose_fence(wizard) : NEW_NONE;
+    if (new_is_fence_given(wizard->args, "self") || new_is_fence_given(wizard->args, "arp")) {
+        wizard->shape = new_is_fence_given(wizard->args, "arp") ? NEW_PROXY : NEW_SHARE;
     }
-    compare_option(c, "fence", given);
-}
-
-static bool is_given_receiver(const struct wizard *wizard, const struct config_receiver *receiver)
-{
-    const char *server = wizard->args->mail_server;
-    char url[SECRET_MAX + 1], why[256], line[2 * NEW_WORD_SIZE];
-
-    if (secret_read(wizard->existing, receiver->target, url, why, sizeof why)) {
-        return text_equals(url, wizard->args->notify);
-    }
-    if (!text_equals(receiver->target, wizard->args->notify)) {
+    new_list_members(wizard, c->group);
+    if (!new_read_fence_options(wizard)) {
         return false;
     }
-    if (server == NULL || text_equals(server, "localhost")) {
-        return true;
+    if (wizard->has_fence) {
+        compare_option(c, "fence", new_choose_fence(wizard));
+    } else if (wizard->power.kind == NULL && wizard->args->fence[0] != '\0') {
+        compare_option(c, "fence", NEW_NONE);
     }
-    snprintf(
-        line, sizeof line, "mail_server = %s%s\n", strstr(server, "://") != NULL ? "" : "smtp://",
-        server);
-    return strstr(receiver->settings, line) != NULL;
+    if (new_find_power(wizard, c->group) >= 0) {
+        new_compare_power(wizard, c->group, &c->differences);
+    } else if (wizard->power.kind != NULL) {
+        add_difference(c, "fence", wizard->power.name);
+    }
+    return true;
 }
 
 /* Shows no value, because a webhook's URL is a password. */
@@ -403,12 +428,9 @@ static void compare_receiver(struct comparison *c, const char *given)
     if (c->group != config->group && config->n_receivers > 0) {
         return; /* A further group keeps the existing <notify>, whatever the option says. */
     }
-    for (int i = 0; i < config->n_receivers; i++) {
-        if (is_given_receiver(c->wizard, &config->receiver[i])) {
-            return;
-        }
+    if (!new_set_receiver(c->wizard, given) || !new_has_receiver(c->wizard)) {
+        text_append(&c->differences, "  --notify, --mail-server: no <notify> has these values\n");
     }
-    text_append(&c->differences, "  --notify, --mail-server: no <notify> has these values\n");
 }
 
 static bool check_options(struct wizard *wizard, const struct config_group *group)
@@ -416,6 +438,7 @@ static bool check_options(struct wizard *wizard, const struct config_group *grou
     const struct args *args = wizard->args;
     char text[BATON_ERROR_TEXT_MAX / 2] = "";
     struct comparison c = {wizard, group, describe_group(group), {text, sizeof text, 0}};
+    bool are_valid;
 
     compare_servers(&c, args->servers);
     compare_service(&c, args);
@@ -435,9 +458,12 @@ static bool check_options(struct wizard *wizard, const struct config_group *grou
     }
     compare_option(&c, "device", args->device);
     compare_option(&c, "directory", args->directory);
-    compare_fence(&c, args->fence);
     compare_receiver(&c, args->notify);
+    are_valid = compare_fences(&c);
     json_decref(c.values);
+    if (!are_valid) {
+        return false;
+    }
     if (text[0] != '\0') {
         return new_fail(
             wizard, BATON_REFUSED,
@@ -471,7 +497,8 @@ static bool check_guarded(
             "the group %s exists already, but the service is down. %s; see: baton status",
             group->name, json_text_at(status, "serves_why"));
     }
-    return new_check_data(wizard, status);
+    return new_check_data(wizard, status) &&
+           new_check_power(wizard, status, new_find_power(wizard, group));
 }
 
 /* A batond that has just started does not know yet whether the group was observed. */

@@ -74,7 +74,12 @@ void new_wizard_fini(struct wizard *wizard)
     free(wizard->old_known_hosts);
     free(wizard->draft);
     free(wizard->policy);
-    free(wizard->webhook_file);
+    for (int i = 0; i < wizard->n_secrets; i++) {
+        free(wizard->secret[i].written);
+    }
+    json_decref(wizard->power.settings);
+    json_decref(wizard->power.earlier);
+    free(wizard->power.password);
 }
 
 static bool shows_progress(const struct wizard *wizard)

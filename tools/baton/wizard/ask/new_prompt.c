@@ -4,6 +4,7 @@
 #include "base/names.h"
 
 #include <poll.h>
+#include <stdlib.h>
 #include <string.h>
 #include <termios.h>
 #include <unistd.h>
@@ -77,23 +78,33 @@ bool new_prompt_yes_no(struct wizard *wizard, const char *question, const char *
     return new_confirm(wizard, question, flag, NULL);
 }
 
-char *new_prompt_password(struct wizard *wizard, const char *account, int first)
+char *new_prompt_hidden(struct wizard *wizard, const char *prompt)
 {
     struct termios before, hidden;
-    char line[1024], hosts[SITE_NODES_MAX * (NEW_WORD_SIZE + 2)] = "";
+    char line[1024];
     bool ok;
 
-    for (int i = first; i < wizard->n_servers; i++) {
-        names_append(hosts, sizeof hosts, wizard->server[i].host);
-    }
     tcgetattr(STDIN_FILENO, &before);
     hidden = before;
     hidden.c_lflag = (hidden.c_lflag & ~(tcflag_t)ECHO) | ECHONL;
     tcsetattr(STDIN_FILENO, TCSANOW, &hidden);
-    fprintf(wizard->out, "Password of %s (will be sent to %s): ", account, hosts);
+    fprintf(wizard->out, "%s: ", prompt);
     ok = read_answer(wizard, line, sizeof line);
     tcsetattr(STDIN_FILENO, TCSANOW, &before);
     return ok ? strdup(line) : NULL;
+}
+
+char *new_prompt_password(struct wizard *wizard, const char *account, int first)
+{
+    char hosts[SITE_NODES_MAX * (NEW_WORD_SIZE + 2)] = "", *prompt, *password;
+
+    for (int i = first; i < wizard->n_servers; i++) {
+        names_append(hosts, sizeof hosts, wizard->server[i].host);
+    }
+    prompt = text_format_alloc("Password of %s (will be sent to %s)", account, hosts);
+    password = new_prompt_hidden(wizard, prompt);
+    free(prompt);
+    return password;
 }
 
 static bool is_unattended(const struct wizard *wizard)

@@ -141,7 +141,7 @@ static bool prompt_service(struct wizard *wizard)
            new_prompt_companions(wizard);
 }
 
-/* ---- Storage, address, fence and group name ---- */
+/* ---- Storage, address and group name ---- */
 
 static bool set_share_path(struct wizard *wizard, const char *answer)
 {
@@ -282,30 +282,6 @@ static bool prompt_mount_point(struct wizard *wizard)
     return new_get_answer(wizard, &directory);
 }
 
-/* Asks whether to enable self-fencing or ARP fencing. A fence may reset a server, and without
- * one a dead server is not replaced. So Enter chooses neither, and --yes turns none on. */
-static bool prompt_fence(struct wizard *wizard)
-{
-    struct question fence = {
-        wizard->shape == NEW_PROXY ? "Turn the ARP fence on (y or n)?"
-                                   : "Turn self-fencing on (y or n)?",
-        "--fence",
-        wizard->args->fence,
-        NULL,
-        NEW_NONE,
-        new_set_fence};
-    bool offered = false;
-
-    if (fence.given != NULL && !new_set_fence(wizard, fence.given)) {
-        if (!new_discard_option(wizard)) {
-            return false;
-        }
-        fence.given = NULL;
-    }
-    return new_review_fencing(wizard, fence.given != NULL, &offered) &&
-           (!offered || new_get_answer(wizard, &fence));
-}
-
 static bool set_group_name(struct wizard *wizard, const char *answer)
 {
     text_copy(wizard->group, sizeof wizard->group, answer);
@@ -372,60 +348,6 @@ static bool prompt_resources(struct wizard *wizard)
            (wizard->shape != NEW_DISK || prompt_mount_point(wizard));
 }
 
-static bool set_receiver(struct wizard *wizard, const char *answer)
-{
-    if (strncmp(answer, "http://", 7) == 0) {
-        return new_fail(
-            wizard, BATON_INVALID,
-            "http:// would expose the webhook's URL: use https://, or choose " NEW_NONE
-            " and later add <notify webhook=\"URL\" tls=\"no\"/> to the configuration");
-    }
-    text_copy(wizard->notify, sizeof wizard->notify, strcmp(answer, NEW_NONE) == 0 ? "" : answer);
-    return (strlen(answer) < sizeof wizard->notify &&
-            (wizard->notify[0] == '\0' || new_has_webhook(wizard) ||
-             strchr(answer, '@') != NULL)) ||
-           new_fail(
-               wizard, BATON_INVALID, "%s is not a mail address, an https:// URL, or " NEW_NONE,
-               answer);
-}
-
-static bool set_mail_server(struct wizard *wizard, const char *answer)
-{
-    text_copy(wizard->mail_server, sizeof wizard->mail_server, answer);
-    return new_is_valid_name(answer, NEW_ALNUM ".-_:/[]", sizeof wizard->mail_server) ||
-           new_fail(wizard, BATON_INVALID, "%s is not a server, like relay.example.com:25", answer);
-}
-
-static bool prompt_receiver(struct wizard *wizard)
-{
-    struct question receiver = {
-        "Send messages about incidents to (a mail address, a webhook's URL, or none)?",
-        "--notify",
-        wizard->args->notify,
-        NEW_NONE,
-        NEW_NONE,
-        set_receiver};
-    struct question server = {
-        "Through which mail server?",
-        "--mail-server",
-        wizard->args->mail_server,
-        "localhost",
-        "localhost",
-        set_mail_server};
-
-    if (wizard->existing != NULL && wizard->existing->n_receivers > 0) {
-        if (receiver.given != NULL) {
-            fprintf(
-                wizard->out, "--notify is not used: the <notify> in %s covers all groups.\n",
-                wizard->file);
-        }
-        return true;
-    }
-    return new_get_answer(wizard, &receiver) &&
-           (wizard->notify[0] == '\0' || new_has_webhook(wizard) ||
-            new_get_answer(wizard, &server));
-}
-
 bool new_prompt_all(struct wizard *wizard)
 {
     char name[sizeof wizard->group] = "mail";
@@ -441,6 +363,10 @@ bool new_prompt_all(struct wizard *wizard)
         snprintf(
             name, sizeof name, "%.*s", (int)strspn(wizard->unit, NEW_ALNUM "-_"), wizard->unit);
     }
-    return new_choose_same_files(wizard) && prompt_fence(wizard) &&
-           new_get_answer(wizard, &group) && prompt_receiver(wizard);
+    if (!new_choose_same_files(wizard) || !new_prompt_fences(wizard) ||
+        !new_get_answer(wizard, &group)) {
+        return false;
+    }
+    new_plan_power_secret(wizard);
+    return new_prompt_receiver(wizard);
 }

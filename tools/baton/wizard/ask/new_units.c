@@ -507,7 +507,7 @@ static const char *propose_standby(const struct wizard *wizard)
     if (wizard->shape == NEW_PROXY) {
         return "hot";
     }
-    if (wizard->shape == NEW_DISK || text_equals(args->fence, "self")) {
+    if (wizard->shape == NEW_DISK || new_is_fence_given(args, "self")) {
         return "cold";
     }
     /* Any further unit, such as a database, may be one that must not run twice. */

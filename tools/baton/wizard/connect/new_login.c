@@ -51,11 +51,40 @@ static const struct config_node *find_known_node(const struct wizard *wizard, co
     return NULL;
 }
 
+int new_resolve_host(const char *host, char address[INET6_ADDRSTRLEN])
+{
+    struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *found;
+    int err = getaddrinfo(host, NULL, &hints, &found);
+
+    address[0] = '\0';
+    if (err == 0) {
+        getnameinfo(
+            found->ai_addr, found->ai_addrlen, address, INET6_ADDRSTRLEN, NULL, 0, NI_NUMERICHOST);
+        freeaddrinfo(found);
+    }
+    return err;
+}
+
+void new_list_members(struct wizard *wizard, const struct config_group *group)
+{
+    wizard->n_servers = group->n_nodes;
+    for (int i = 0; i < group->n_nodes; i++) {
+        const struct config_node *node = &group->node[i];
+        struct new_server *server = &wizard->server[i];
+
+        text_copy(server->name, sizeof server->name, node->name);
+        text_copy(
+            server->host, sizeof server->host,
+            node->winrm.host != NULL ? node->winrm.host : node->address);
+        text_copy(server->address, sizeof server->address, node->address);
+        server->is_configured = true;
+    }
+}
+
 bool new_add_server(struct wizard *wizard, const char *host)
 {
     struct new_server *server = &wizard->server[wizard->n_servers];
     const struct config_node *known = find_known_node(wizard, host);
-    struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *found;
     int err;
 
     if (wizard->n_servers == SITE_NODES_MAX) {
@@ -66,15 +95,11 @@ bool new_add_server(struct wizard *wizard, const char *host)
             wizard, BATON_INVALID,
             "%s is not a host name or address; give the user name separately", host);
     }
-    err = getaddrinfo(known != NULL ? known->address : host, NULL, &hints, &found);
+    err = new_resolve_host(known != NULL ? known->address : host, server->address);
     if (err != 0) {
         return new_fail(
             wizard, BATON_INVALID, "%s: %s. Give the server's IP address", host, gai_strerror(err));
     }
-    getnameinfo(
-        found->ai_addr, found->ai_addrlen, server->address, sizeof server->address, NULL, 0,
-        NI_NUMERICHOST);
-    freeaddrinfo(found);
     text_copy(server->host, sizeof server->host, host);
     server->is_configured = known != NULL;
     wizard->n_servers++;
@@ -257,7 +282,7 @@ bool new_prompt_servers(struct wizard *wizard)
     ok = new_get_answer(wizard, &servers);
     known = find_known_node(wizard, wizard->server->address);
     wizard->on_windows = known != NULL && known->transport == CONFIG_WINRM;
-    ok = ok && (known != NULL || new_detect_winrm(wizard));
+    ok = ok && (known != NULL || new_detect_winrm(wizard)) && new_check_installation(wizard);
     wizard->model = wizard->on_windows ? known : NULL;
     for (int i = 0; ok && i < wizard->n_servers; i++) {
         ok = new_connect_server(wizard, &wizard->server[i]);

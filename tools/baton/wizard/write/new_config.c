@@ -2,7 +2,6 @@
 #include "baton/wizard/new.h"
 
 #include "base/text.h"
-#include "baton/cli/context.h"
 #include "config/xml/xml.h"
 #include "system/descriptor.h"
 #include "system/input/text_file.h"
@@ -13,14 +12,12 @@
 #include <libgen.h>
 #include <libxml/entities.h>
 #include <limits.h>
-#include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define END_TAG      "</baton"
-#define WEBHOOK_FILE "webhook-url.secret"
+#define END_TAG "</baton"
 
 /* Requires that root controls the configuration's directory, because ssh-keygen writes there as
  * root and the key is then passed to chown. */
@@ -111,7 +108,7 @@ static void print_disk(const struct wizard *wizard, FILE *out)
     fprintf(out, "      </ocf>\n");
 }
 
-static void print_service(const struct wizard *wizard, FILE *out, const char *before)
+void new_print_units(const struct wizard *wizard, FILE *out, const char *before)
 {
     for (int i = 0; i < wizard->n_units; i++) {
         const struct new_unit *unit = new_get_ordered_unit(wizard, i);
@@ -139,7 +136,7 @@ static void print_service(const struct wizard *wizard, FILE *out, const char *be
 static void print_resources(const struct wizard *wizard, FILE *out)
 {
     if (wizard->shape == NEW_PROXY) {
-        print_service(wizard, out, "    <require unit=\"");
+        new_print_units(wizard, out, "    <require unit=\"");
     }
     fprintf(out, "    <resources>\n");
     if (wizard->shape == NEW_DISK) {
@@ -156,7 +153,7 @@ static void print_resources(const struct wizard *wizard, FILE *out)
         fputs("/>\n", out);
     }
     if (wizard->shape != NEW_PROXY && !new_is_smartermail(wizard)) {
-        print_service(
+        new_print_units(
             wizard, out, wizard->on_windows ? "      <service name=\"" : "      <unit name=\"");
     }
     fprintf(out, "    </resources>\n");
@@ -217,37 +214,6 @@ bool new_needs_key(const struct wizard *wizard)
         }
     }
     return false;
-}
-
-bool new_has_webhook(const struct wizard *wizard)
-{
-    return strncmp(wizard->notify, "https://", 8) == 0;
-}
-
-static const char *choose_format_attribute(const char *url)
-{
-    if (strstr(url, "//hooks.slack.com/") != NULL) {
-        return " format=\"slack\"";
-    }
-    return strstr(url, "/workflows/") != NULL ? " format=\"teams\"" : "";
-}
-
-/* A webhook's URL is a password, and the configuration is not secret. */
-static void print_receiver(const struct wizard *wizard, FILE *out)
-{
-    if (new_has_webhook(wizard)) {
-        fprintf(
-            out,
-            "  <secret name=\"webhook\" file=\"" WEBHOOK_FILE
-            "\"/>\n  <notify webhook=\"webhook\"%s/>\n",
-            choose_format_attribute(wizard->notify));
-    } else if (wizard->notify[0] != '\0') {
-        new_print_escaped(out, "  <notify mail=\"", wizard->notify, "\"");
-        if (strcmp(wizard->mail_server, "localhost") != 0) {
-            new_print_escaped(out, " server=\"", wizard->mail_server, "\"");
-        }
-        fputs("/>\n", out);
-    }
 }
 
 static void print_mail_settings(const struct wizard *wizard, FILE *out)
@@ -315,7 +281,16 @@ void new_print_group(const struct wizard *wizard, FILE *out)
             out, "  <secret name=\"%s-%s\" file=\"%s-%s.secret\"/>\n", wizard->group,
             secret_names[i], wizard->group, secret_names[i]);
     }
-    print_receiver(wizard, out);
+    for (int i = 0; i < wizard->n_secrets; i++) {
+        fprintf(
+            out, "  <secret name=\"%s\" file=\"%s\"/>\n", wizard->secret[i].name,
+            wizard->secret[i].file);
+    }
+    if (wizard->notify[0] != '\0') {
+        fputs("  ", out);
+        new_print_receiver(wizard, wizard->webhook_secret, out);
+        fputc('\n', out);
+    }
     fprintf(out, "  <group name=\"%s\"", wizard->group);
     if (wizard->needs_setup) {
         fprintf(out, " awaits=\"%s\"", new_choose_setup(wizard));
@@ -324,6 +299,10 @@ void new_print_group(const struct wizard *wizard, FILE *out)
     print_resources(wizard, out);
     if (wizard->share[0] != '\0') {
         print_share(wizard, out);
+    }
+    if (wizard->power.kind != NULL) {
+        new_print_power(wizard, wizard->power.secret, "    ", out);
+        fputc('\n', out);
     }
     if (wizard->has_fence) {
         fprintf(out, "    <fence kind=\"%s\"/>\n", new_choose_fence(wizard));
@@ -432,23 +411,13 @@ static bool generate_ssh_key(struct wizard *wizard)
 
 static bool chown_to_batond(struct wizard *wizard, const char *path)
 {
-    struct passwd entry, *user = NULL;
-    char buffer[4096];
     struct config *config;
     bool ok;
 
     if (config_load(wizard->draft, &config, &wizard->error) != BATON_OK) {
         return false;
     }
-    context_infer_user(config);
-    if (config->user != NULL &&
-        getpwnam_r(config->user, &entry, buffer, sizeof buffer, &user) != 0) {
-        user = NULL;
-    }
-    ok = user == NULL || chown(path, user->pw_uid, user->pw_gid) == 0 ||
-         new_fail(
-             wizard, BATON_IO, "can't change the owner of %s to %s: %s", path, config->user,
-             strerror(errno));
+    ok = new_chown_to_batond(wizard, config, path);
     config_free(config);
     return ok;
 }
@@ -512,23 +481,15 @@ static bool write_policy(struct wizard *wizard)
 
 bool new_write_files(struct wizard *wizard)
 {
-    umask(022); /* batond must read these files, and refuses them if others can write them. */
-    if (!write_policy(wizard)) {
-        return false;
-    }
-    if (new_has_webhook(wizard)) {
-        char *path = text_format_alloc("%s/" WEBHOOK_FILE, wizard->folder);
+    bool ok;
 
-        if (!new_write_private(wizard, path, wizard->notify)) {
-            free(path);
-            return false;
-        }
-        wizard->webhook_file = path;
+    umask(022); /* batond must read these files, and refuses them if others can write them. */
+    ok = write_policy(wizard) && new_write_secrets(wizard, wizard->folder) &&
+         write_transport_files(wizard);
+    for (int i = 0; ok && i < wizard->n_secrets; i++) {
+        ok = chown_to_batond(wizard, wizard->secret[i].written);
     }
-    if (!write_transport_files(wizard)) {
-        return false;
-    }
-    return wizard->webhook_file == NULL || chown_to_batond(wizard, wizard->webhook_file);
+    return ok;
 }
 
 /* Saves the draft as the configuration file. If that is a symlink, replaces its target. */
@@ -555,9 +516,7 @@ bool new_remove_files(struct wizard *wizard)
     if (wizard->policy_made) {
         unlink(wizard->policy);
     }
-    if (wizard->webhook_file != NULL) {
-        unlink(wizard->webhook_file);
-    }
+    new_remove_secrets(wizard);
     for (int i = 0; i < 2 && wizard->password_file[i] != NULL; i++) {
         unlink(wizard->password_file[i]);
     }

@@ -53,6 +53,17 @@ static struct config *load_config(void)
     return config;
 }
 
+static void free_change(struct change *change, struct config *config)
+{
+    config_free(change->wanted);
+    config_free(config);
+    free(change->xml[0]);
+    free(change->old_xml[0]);
+    free(change->xml);
+    free(change->old_xml);
+    free(change->draft);
+}
+
 static const struct {
     const char *old; /* the server that is replaced */
     bool names_vm;
@@ -80,11 +91,25 @@ TEST_EACH(a_new_server_needs_the_name_of_its_virtual_machine, COUNT(changes))
     } else {
         ck_assert_ptr_nonnull(strstr(change.wizard.error.text, "--set vm=VALUE"));
     }
-    config_free(change.wanted);
-    config_free(config);
-    free(change.xml[0]);
-    free(change.old_xml[0]);
-    free(change.xml);
-    free(change.old_xml);
-    free(change.draft);
+    free_change(&change, config);
+}
+
+TEST(a_new_server_is_the_last_also_without_priorities)
+{
+    struct args args = {0};
+    const struct config_group *group;
+    struct change change = {
+        .wizard = {.args = &args, .n_servers = 1}, .n_groups = 1, .group = &group};
+
+    write_text(
+        "baton.xml", "<baton><group name='mail'><resources><unit name='a.service'/></resources>"
+                     "<node name='one' address='10.9.0.1'><ssh/></node>"
+                     "<node name='two' address='10.9.0.2'><local/></node></group></baton>");
+    change.wizard.existing = load_config();
+    change.wizard.server[0] = (struct new_server){.name = "three", .address = "10.9.0.3"};
+    group = change.wizard.existing->group;
+    ck_assert_msg(change_edit_config(&change), "%s", change.wizard.error.text);
+    ck_assert_ptr_null(strstr(change.xml[0], "priority"));
+    ck_assert_int_eq(config_find_node(change.wanted->group, "three")->priority, 3);
+    free_change(&change, change.wizard.existing);
 }

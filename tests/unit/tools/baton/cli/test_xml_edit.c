@@ -37,3 +37,26 @@ TEST(an_addition_follows_the_comment_of_its_neighbour)
         HEAD "\t<node name=\"c\"/> <!-- rack 1 -->\n\t<node name=\"b&amp;&quot;\"/>\n</group>");
     free(text);
 }
+
+static const struct {
+    const char *text, *before, *edited;
+} additions[] = {
+    {"<g>\n\t<a/> <!-- of a -->\n\t<!-- of b -->\n\t<b><a/></b>\n</g>", "b",
+     "<g>\n\t<a/> <!-- of a -->\n\t<n>\n\t</n>\n\t<!-- of b -->\n\t<b><a/></b>\n</g>"},
+    {"<g>\r\n <b/>\r\n</g>", "b", "<g>\r\n <n>\r\n </n>\r\n <b/>\r\n</g>"},
+    {"<g>\n <b/>\n <!-- <c/> -->\n</g>", "c", "<g>\n <b/>\n <n>\n </n>\n <!-- <c/> -->\n</g>"},
+    {"<g><b/></g>", "c", "<g><b/>\n  <n>\n  </n></g>"},
+    {" <g x='/'/><b/>", "c", " <g x='/'>\n   <n>\n   </n>\n </g><b/>"},
+};
+
+TEST_EACH(a_child_gets_the_indent_of_its_siblings_and_leaves_them_their_comments, COUNT(additions))
+{
+    char *text = strdup(additions[_i].text);
+    struct xml_span parent = xml_edit_find(text, (struct xml_span){0, SIZE_MAX}, "g", NULL, NULL);
+
+    xml_edit_add_child(
+        &text, parent, xml_edit_find(text, parent, additions[_i].before, NULL, NULL),
+        "<n>\n</n>\n");
+    ck_assert_str_eq(text, additions[_i].edited);
+    free(text);
+}
