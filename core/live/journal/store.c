@@ -379,7 +379,7 @@ enum baton_err store_open(const char *file, struct store **out, struct baton_err
         sqlite3_db_config(store->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
         err = check_and_migrate(store, error);
         /* Even the first read needs disk space, for the -shm file. */
-        if (err == BATON_IO && store_release_space(store)) {
+        while (err == BATON_IO && store_release_space(store)) {
             err = check_and_migrate(store, error);
         }
     }

@@ -86,7 +86,7 @@ enum baton_err store_write_probes(
 enum baton_err store_write_spans(
     struct store *store, const struct span *span, int count, struct baton_error *error);
 
-/* Frees the disk space that is reserved for records. Returns false if none was reserved. */
+/* Frees a part of the disk space that is reserved for records. Returns false if none is left. */
 bool store_release_space(struct store *store);
 
 /* Deletes at most `max` probe results, oldest first, whose `ran_ms` is less than `before_ms`. */

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 static const char insert_record[] =
@@ -168,10 +169,13 @@ static enum baton_err end_transaction(
     return err;
 }
 
-/* A file next to the journal reserves disk space, and is deleted when the disk is full. A failover
+/* A file next to the journal reserves disk space, and shrinks when the disk is full. A failover
  * must be recorded before it is made, and a full disk on the controller must not prevent it. Probe
  * results, which are most of the data, are not written until the space is reserved again. */
 #define RESERVE_BYTES (2 << 20)
+/* Whatever has filled the disk takes all that is freed, so most is kept for later writes, and for
+ * the next start. */
+#define RELEASE_BYTES (64 << 10)
 
 static void format_reserve_path(const struct store *store, char *name, size_t size)
 {
@@ -182,6 +186,7 @@ static void format_reserve_path(const struct store *store, char *name, size_t si
 static bool reserve_space(struct store *store)
 {
     char name[4096];
+    struct stat old;
     int fd;
 
     if (store->has_reserve) {
@@ -189,21 +194,33 @@ static bool reserve_space(struct store *store)
     }
     format_reserve_path(store, name, sizeof name);
     fd = open(name, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-    store->has_reserve = fd >= 0 && posix_fallocate(fd, 0, RESERVE_BYTES) == 0;
-    descriptor_close(fd);
-    if (!store->has_reserve) {
+    if (fd < 0 || fstat(fd, &old) != 0) {
+        descriptor_close(fd);
+        return false;
+    }
+    store->has_reserve = posix_fallocate(fd, 0, RESERVE_BYTES) == 0;
+    if (!store->has_reserve && (old.st_size == 0 || ftruncate(fd, old.st_size) != 0)) {
         unlink(name);
     }
+    close(fd);
     return store->has_reserve;
 }
 
 bool store_release_space(struct store *store)
 {
     char name[4096];
+    struct stat status;
 
     format_reserve_path(store, name, sizeof name);
     store->has_reserve = false;
-    return unlink(name) == 0; /* the file may be left from before a restart */
+    if (lstat(name, &status) != 0) { /* the file may be left from before a restart */
+        return false;
+    }
+    if (S_ISREG(status.st_mode) && status.st_size > RELEASE_BYTES &&
+        truncate(name, status.st_size - RELEASE_BYTES) == 0) {
+        return true;
+    }
+    return unlink(name) == 0;
 }
 
 static enum baton_err write_records(
@@ -232,9 +249,10 @@ enum baton_err store_write_records(
 {
     enum baton_err err = write_records(store, record, count, error);
 
-    return err == BATON_IO && store_release_space(store)
-               ? write_records(store, record, count, error)
-               : err;
+    while (err == BATON_IO && store_release_space(store)) {
+        err = write_records(store, record, count, error);
+    }
+    return err;
 }
 
 /* Probe results and spans are written without fsync; the next record's fsync covers them. A power
