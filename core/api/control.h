@@ -41,6 +41,7 @@ typedef void control_reloaded_fn(void *arg, const struct baton_error *failed, co
 struct control_dry_run {
     char group[GROUP_NAME_MAX]; /* "": the dry run of a reload */
     json_t *events;
+    json_t *candidate; /* for a reload: {"files","main"} of POST /v1/validate, decoded; or NULL */
     bool is_command, all, html, force;
     int64_t seed;
 };

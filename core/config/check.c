@@ -409,13 +409,14 @@ void check_config(const struct config *config, struct report *report)
             "choose a shorter path",
             config->control_socket, socket_max);
     }
-    if (config->user != NULL && !user_exists(config->user)) {
+    if (config->user != NULL && !files_is_offline(report) && !user_exists(config->user)) {
         report_add_error(
             report, BATON_INVALID, config->file, 0,
             "<daemon>: there is no user \"%s\": create that user, or name another one",
             config->user);
     }
-    if (config->hooks_user != NULL && !user_exists(config->hooks_user)) {
+    if (config->hooks_user != NULL && !files_is_offline(report) &&
+        !user_exists(config->hooks_user)) {
         report_add_error(
             report, BATON_INVALID, config->file, 0,
             "<hooks>: there is no user \"%s\": create that user, or name another one",

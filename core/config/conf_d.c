@@ -2,6 +2,7 @@
 #include "config/read.h"
 
 #include "base/text.h"
+#include "config/snapshot.h"
 #include "config/xml/schema.h"
 
 #include <dirent.h>
@@ -12,9 +13,9 @@
 #include <sys/stat.h>
 
 /* Selects the *.xml files, except hidden ones, which editors use for locks and backups. */
-static int is_xml_file(const struct dirent *entry)
+static bool is_xml_file(const char *name)
 {
-    return fnmatch("*.xml", entry->d_name, FNM_PERIOD) == 0;
+    return fnmatch("*.xml", name, FNM_PERIOD | FNM_PATHNAME) == 0;
 }
 
 static void read_included_file(const char *file, struct config *config, struct report *report)
@@ -33,11 +34,11 @@ static void read_included_file(const char *file, struct config *config, struct r
     xmlFreeDoc(doc);
 }
 
-static void read_included_directory(
-    const char *folder, struct config *config, struct report *report)
+/* Adds the names of the files on disk to the keys of `names`. */
+static void list_directory(const char *folder, json_t *names, struct report *report)
 {
     struct dirent **entry;
-    int count = scandir(folder, &entry, is_xml_file, versionsort);
+    int count = scandir(folder, &entry, NULL, NULL);
 
     if (count < 0) {
         report_add_error(
@@ -46,28 +47,76 @@ static void read_included_directory(
         return;
     }
     for (int i = 0; i < count; i++) {
-        char *file = text_format_alloc("%s/%s", folder, entry[i]->d_name);
-
-        read_included_file(file, config, report);
-        free(file);
+        if (is_xml_file(entry[i]->d_name)) {
+            json_object_set_new_nocheck(names, entry[i]->d_name, json_null());
+        }
         free(entry[i]);
     }
     free((void *)entry);
 }
 
+static void list_given(const char *folder, const struct snapshot *snapshot, json_t *names)
+{
+    char *normal = snapshot_normalize_path(folder);
+    size_t len = strlen(normal);
+    const char *path;
+    json_t *bytes;
+
+    json_object_foreach(snapshot->given, path, bytes)
+    {
+        if (strncmp(path, normal, len) == 0 && path[len] == '/' && is_xml_file(path + len + 1)) {
+            json_object_set_new_nocheck(names, path + len + 1, json_null());
+        }
+    }
+    free(normal);
+}
+
+static int compare_versions(const void *one, const void *other)
+{
+    return strverscmp(*(char *const *)one, *(char *const *)other);
+}
+
+static void read_listed_files(
+    const char *folder, json_t *names, struct config *config, struct report *report)
+{
+    char **file = calloc(json_object_size(names) + 1, sizeof *file);
+    size_t count = 0;
+    const char *name;
+    json_t *unused;
+
+    json_object_foreach(names, name, unused)
+    {
+        file[count++] = text_format_alloc("%s/%s", folder, name);
+    }
+    qsort((void *)file, count, sizeof *file, compare_versions);
+    for (size_t i = 0; i < count; i++) {
+        read_included_file(file[i], config, report);
+        free(file[i]);
+    }
+    free((void *)file);
+}
+
 void conf_d_read(struct config *config, struct report *report)
 {
     char *folder = files_resolve_path(config->file, "conf.d");
+    bool has_all = config->is_copy || (config->snapshot != NULL && config->snapshot->has_all_xml);
+    json_t *names = json_object();
     struct stat status;
 
     for (int i = 1; config->is_copy && i < config->n_sources; i++) {
         read_included_file(config->source[i].file, config, report);
     }
+    snapshot_watch(config->snapshot, folder);
     /* An unreadable conf.d is an error, because its groups would silently go unmonitored. */
-    if (!config->is_copy && lstat(folder, &status) == 0 &&
+    if (!has_all && lstat(folder, &status) == 0 &&
         files_check_permissions(
             TRUST_DIRECTORY, "the directory", folder, config->file, 0, report)) {
-        read_included_directory(folder, config, report);
+        list_directory(folder, names, report);
     }
+    if (config->snapshot != NULL) {
+        list_given(folder, config->snapshot, names);
+    }
+    read_listed_files(folder, names, config, report);
+    json_decref(names);
     free(folder);
 }

@@ -1,6 +1,7 @@
 #include "config/config.h"
 #include "base/text.h"
 #include "config/read.h"
+#include "config/snapshot.h"
 #include "config/xml/schema.h"
 #include "config/xml/xml.h"
 #include "engine/world.h"
@@ -49,7 +50,11 @@ char *config_adopt_text(struct config *config, char *text)
 
 void config_free(struct config *config)
 {
-    while (config != NULL && config->blocks != NULL) {
+    if (config == NULL) {
+        return;
+    }
+    snapshot_free(config->snapshot);
+    while (config->blocks != NULL) {
         struct config_block *head = config->blocks;
 
         config->blocks = head->next;
@@ -63,7 +68,7 @@ static struct config *create_default_config(const char *file)
     struct config *config = calloc(1, sizeof *config);
 
     config->file = config_copy_text(config, file);
-    config->state_directory = config_copy_text(config, "/var/lib/baton");
+    config->state_directory = config_copy_text(config, CONFIG_STATE_DIRECTORY);
     config->control_socket = config_copy_text(config, "/run/baton/control.sock");
     config->lua_directory = config_adopt_text(config, config_shipped_path("lua"));
     config->hooks_directory = config_copy_text(config, "/etc/baton/hooks");
@@ -120,7 +125,7 @@ static enum baton_err load_config(
     struct config *config, bool for_daemon, const char *self, struct config **out,
     struct baton_error *error)
 {
-    struct report report = {.check_trust = for_daemon};
+    struct report report = {.check_trust = for_daemon, .snapshot = config->snapshot};
     const char *file = config->file;
     xmlDoc *doc = config_parse_source(config, file, &report);
     enum baton_err err;
@@ -132,6 +137,8 @@ static enum baton_err load_config(
         files_check_permissions(TRUST_LOOSE, "this file", file, file, 0, &report);
         schema_check(doc, file, &report);
         read_config(doc, file, config, &report);
+        config->hooks_directory =
+            config_adopt_text(config, files_find_in_checkout(config, config->hooks_directory));
         controllers_identify_self(config, for_daemon, self, &report);
         check_config(config, &report);
         check_code_directories(config, &report);
@@ -161,7 +168,27 @@ enum baton_err config_load(const char *file, struct config **out, struct baton_e
 enum baton_err config_load_for_daemon(
     const char *file, const char *self, struct config **out, struct baton_error *error)
 {
-    return load_config(create_default_config(file), true, self, out, error);
+    return config_load_snapshot(file, self, snapshot_new(), out, error);
+}
+
+enum baton_err config_load_snapshot(
+    const char *file, const char *self, struct snapshot *snapshot, struct config **out,
+    struct baton_error *error)
+{
+    struct config *config = create_default_config(file);
+
+    config->snapshot = snapshot;
+    return load_config(config, true, self, out, error);
+}
+
+enum baton_err config_load_offline(
+    const char *file, struct snapshot *snapshot, struct config **out, struct baton_error *error)
+{
+    struct config *config = create_default_config(file);
+
+    config->snapshot = snapshot != NULL ? snapshot : snapshot_new();
+    config->snapshot->is_offline = true;
+    return load_config(config, false, NULL, out, error);
 }
 
 enum baton_err config_load_copy(

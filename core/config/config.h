@@ -13,7 +13,8 @@
 #include "engine/group/group.h"
 #include "engine/policy/policy.h"
 
-#define CONFIG_READY_MS ((int64_t)600000)
+#define CONFIG_READY_MS        ((int64_t)600000)
+#define CONFIG_STATE_DIRECTORY "/var/lib/baton" /* the default */
 
 /* One row per transport: the suffix of its CONFIG_ constant, and the name of its element in <node>.
  * live/node/transport.h explains how to add a transport. */
@@ -192,6 +193,7 @@ struct config {
     char *file;
     int n_sources; /* the main file, and then those of conf.d */
     struct config_source *source;
+    struct snapshot *snapshot; /* see config/snapshot.h; may be NULL, except in a daemon */
     bool is_copy;              /* loaded from saved sources instead of the files */
     char *user;                /* user that batond switches to; NULL: no switch */
     char *state_directory;     /* default /var/lib/baton */
@@ -229,6 +231,14 @@ enum baton_err config_load(const char *file, struct config **out, struct baton_e
  */
 enum baton_err config_load_for_daemon(
     const char *file, const char *self, struct config **out, struct baton_error *error);
+/* Like config_load_for_daemon. Takes over `snapshot`, which may have been given files. */
+enum baton_err config_load_snapshot(
+    const char *file, const char *self, struct snapshot *snapshot, struct config **out,
+    struct baton_error *error);
+/* Like config_load, for a command that contacts no server, and may run on any machine. The keys,
+ * secrets, certificates and users need not exist. Takes over `snapshot`, which may be NULL. */
+enum baton_err config_load_offline(
+    const char *file, struct snapshot *snapshot, struct config **out, struct baton_error *error);
 /* Loads a configuration from the sources of an earlier one, which must outlive the result. */
 enum baton_err config_load_copy(
     struct config_source *source, int count, struct config **out, struct baton_error *error);

@@ -3,8 +3,10 @@
 
 #include "base/bom.h"
 #include "base/text.h"
+#include "config/snapshot.h"
 #include "config/xml/xml.h"
 #include "system/input/text_file.h"
+#include "system/replace.h"
 
 #include <errno.h>
 #include <libgen.h>
@@ -12,6 +14,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#define INSTALLED "/etc/baton/"
 
 /* The resolved path is always absolute, because a daemon may change its working directory. */
 char *files_resolve_path(const char *file, const char *path)
@@ -33,6 +37,11 @@ char *files_resolve_path(const char *file, const char *path)
     return whole;
 }
 
+bool files_is_offline(const struct report *report)
+{
+    return report->snapshot != NULL && report->snapshot->is_offline;
+}
+
 bool files_check_permissions(
     enum trust_rule rule, const char *what, const char *path, const char *file, int line,
     struct report *report)
@@ -40,6 +49,11 @@ bool files_check_permissions(
     char why[PATH_MAX * 2 + 200];
     bool good;
 
+    snapshot_watch(report->snapshot, path);
+    if (snapshot_hides(report->snapshot, path) ||
+        (files_is_offline(report) && rule != TRUST_LOOSE)) {
+        return true;
+    }
     if (trust_is_credential(path)) {
         /* systemd credentials exist only inside the service, and systemd protects them. */
         if (!trust_has_credentials()) {
@@ -82,7 +96,9 @@ static const char *find_ssh_fault(const char *content, size_t len)
     return content[len - 1] != '\n' ? "has no newline at its end, which ssh needs; add one" : NULL;
 }
 
-void files_check_text(
+/* Reports a file whose reader could not use its encoding. A file that can't be opened is left to
+ * files_check_permissions. */
+static void check_text(
     const struct reader *r, const xmlNode *node, const char *what, const char *path)
 {
     struct text_file_options options = {
@@ -107,6 +123,94 @@ void files_check_text(
     text_file_wipe(&file);
 }
 
+static void check_named_file(
+    const struct reader *r, const xmlNode *node, const char *name, enum trust_rule rule,
+    const char *path)
+{
+    char what[80];
+
+    snprintf(what, sizeof what, "<%s>: %s", node->name, name);
+    files_check_permissions(rule, what, path, r->file, xml_line(node), r->report);
+    if (strcmp(name, "keytab") != 0) { /* the only binary file */
+        check_text(r, node, what, path);
+    }
+}
+
+static void keep_public_file(struct snapshot *snapshot, const char *path)
+{
+    struct text_file_options options = {
+        .max = XML_SIZE_MAX, .form = TEXT_FILE_BYTES, .as_owner = true};
+    struct text_file file;
+
+    if (json_object_get(snapshot->public, path) == NULL &&
+        text_file_read(path, options, &file) == BATON_OK) {
+        json_object_set_new_nocheck(
+            snapshot->public, path, json_stringn_nocheck(file.text, file.len));
+        free(file.text);
+    }
+}
+
+/* Puts the saved content of a public file into the state directory, and returns that path. If the
+ * write fails, the file's reader reports the missing file. */
+static char *restore_public_file(struct config *config, const char *path)
+{
+    const json_t *bytes = json_object_get(config->snapshot->public, path);
+    char *restored = text_format_alloc(
+        "%s/accepted-%016llx", config->snapshot->saved_in,
+        (unsigned long long)text_hash(TEXT_HASH, path));
+
+    if (bytes != NULL) {
+        replace_file(
+            restored, json_string_value(bytes), json_string_length(bytes),
+            (struct replace_options){.mode = 0600, .skips_sync = true});
+    }
+    return config_adopt_text(config, restored);
+}
+
+/* A saved configuration does not fail for a key or secret, which is checked again at each use. But
+ * ssh and OpenSSL would use a public file that others can write. */
+char *files_use_named(
+    const struct reader *r, const xmlNode *node, const char *name, enum trust_rule rule, char *path)
+{
+    struct snapshot *snapshot = r->report->snapshot;
+    bool is_public = rule == TRUST_FILE && !trust_is_credential(path);
+
+    if (files_is_offline(r->report)) {
+        return path;
+    }
+    if (snapshot == NULL || snapshot->saved_in == NULL) {
+        check_named_file(r, node, name, rule, path);
+        if (is_public && snapshot != NULL && r->report->count == 0) {
+            keep_public_file(snapshot, path);
+        }
+        return path;
+    }
+    snapshot_watch(snapshot, path);
+    if (is_public) {
+        struct report trial = {.check_trust = true};
+
+        check_named_file(&(struct reader){r->file, r->config, &trial}, node, name, rule, path);
+        path = trial.code == BATON_OK ? path : restore_public_file(r->config, path);
+        report_fini(&trial);
+    }
+    return path;
+}
+
+char *files_find_in_checkout(const struct config *config, const char *path)
+{
+    bool is_offline = config->snapshot != NULL && config->snapshot->is_offline;
+
+    if (is_offline && strncmp(path, INSTALLED, strlen(INSTALLED)) == 0) {
+        char *beside = files_resolve_path(config->file, path + strlen(INSTALLED));
+
+        if (access(beside, F_OK) == 0) {
+            return beside;
+        }
+        free(beside);
+    }
+    return strdup(path);
+}
+
 char *config_shipped_path(const char *name)
 {
     char self[PATH_MAX] = "", *link, *source, *path;
@@ -122,15 +226,26 @@ char *config_shipped_path(const char *name)
     return path;
 }
 
+static bool has_file(const struct snapshot *snapshot, const char *path)
+{
+    return snapshot_hides(snapshot, path) ? snapshot_gives(snapshot, path)
+                                          : access(path, F_OK) == 0;
+}
+
 char *files_find_policy(const char *file, const char *policy, int line, struct report *report)
 {
     char *own = files_resolve_path(file, policy), *shipped;
 
-    if (access(own, F_OK) != 0 && policy[0] != '/') {
+    snapshot_watch(report->snapshot, own);
+    if (!has_file(report->snapshot, own) && policy[0] != '/') {
         char *directory = config_shipped_path("policies");
 
         shipped = text_format_alloc("%s/%s", directory, policy);
         free(directory);
+        if (access(shipped, F_OK) != 0 && snapshot_hides(report->snapshot, own)) {
+            free(shipped); /* A copy has no policy of a group that is not enabled. */
+            return own;
+        }
         if (access(shipped, F_OK) != 0) {
             report_add_error(
                 report, BATON_NOT_FOUND, file, line,

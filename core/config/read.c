@@ -159,6 +159,7 @@ static void read_policy(const struct reader *r, const xmlNode *node, struct conf
     const xmlNode *child = NULL;
 
     if (file != NULL) {
+        file = config_adopt_text(r->config, files_find_in_checkout(r->config, file));
         group->policy_file = config_adopt_text(
             r->config, files_find_policy(r->file, file, xml_line(node), r->report));
     }

@@ -46,10 +46,18 @@ bool files_check_permissions(
     enum trust_rule rule, const char *what, const char *path, const char *file, int line,
     struct report *report);
 
-/* Reports a file that an attribute of `node` names, if the file's reader could not use its
- * encoding. A file that can't be opened is left to files_check_permissions. */
-void files_check_text(
-    const struct reader *r, const xmlNode *node, const char *what, const char *path);
+/* Returns true if the configuration is loaded by config_load_offline. */
+bool files_is_offline(const struct report *report);
+
+/* Checks the file at `path`, which the attribute `name` names for a later use. Returns the path to
+ * use, which the configuration owns. Only a saved configuration may get another. */
+char *files_use_named(
+    const struct reader *r, const xmlNode *node, const char *name, enum trust_rule rule,
+    char *path);
+
+/* Returns `path`, malloc'd. Offline, a path in /etc/baton means the file of that name beside the
+ * configuration, if there is one. */
+char *files_find_in_checkout(const struct config *config, const char *path);
 
 /* Returns the path of a policy, relative to the configuration or among the shipped policies.
  * Reports an error if neither exists. */

@@ -1,6 +1,7 @@
 #include "policy_loader/loader.h"
 
 #include "base/text.h"
+#include "config/snapshot.h"
 #include "system/input/text_file.h"
 #include "system/trust.h"
 
@@ -49,6 +50,42 @@ static enum baton_err read_trusted_file(
         return baton_fail(error, BATON_INVALID, "%s", why);
     }
     return loader_read_file(file, text, len, error);
+}
+
+static bool is_shipped_file(const char *file)
+{
+    char *shipped = config_shipped_path("policies/");
+    bool is_inside = strncmp(file, shipped, strlen(shipped)) == 0;
+
+    free(shipped);
+    return is_inside;
+}
+
+/* Reads a policy or a module by its path. */
+static enum baton_err read_own_file(
+    const struct loader_options *options, const char *file, char **text, size_t *len,
+    struct baton_error *error)
+{
+    struct snapshot *snapshot = options->snapshot;
+    enum baton_err err = BATON_OK;
+
+    if (snapshot == NULL || is_shipped_file(file)) {
+        return read_trusted_file(options, file, text, len, error);
+    }
+    bool is_kept = snapshot->is_offline || (options->check_trust && !options->is_unused);
+
+    snapshot_watch(snapshot, file);
+    *text = snapshot_find(snapshot, file, len);
+    if (*text == NULL && snapshot_hides(snapshot, file)) {
+        return baton_fail(error, BATON_NOT_FOUND, "%s: is missing in the saved copy", file);
+    }
+    if (*text == NULL) {
+        err = read_trusted_file(options, file, text, len, error);
+    }
+    if (err == BATON_OK && is_kept) {
+        snapshot_add(snapshot, file, *text, *len);
+    }
+    return err;
 }
 
 static bool is_module_name(const char *name)
@@ -111,7 +148,7 @@ enum baton_err loader_read_module(
     }
     if (strncmp(name, POLICY_PATH, strlen(POLICY_PATH)) == 0) {
         snprintf(file, file_size, "%s", name + strlen(POLICY_PATH));
-        return read_trusted_file(options, name + strlen(POLICY_PATH), text, len, error);
+        return read_own_file(options, name + strlen(POLICY_PATH), text, len, error);
     }
     if (!is_script && !is_module_name(name)) {
         return baton_fail(error, BATON_INVALID, "\"%.64s\" is not a valid module name", name);
@@ -268,6 +305,7 @@ struct loader_options loader_make_options(
     struct site *site)
 {
     struct loader_options options = {
+        .snapshot = config->snapshot,
         .file = group->policy_file,
         .lua_directory = config->lua_directory,
         .site = site,

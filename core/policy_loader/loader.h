@@ -29,6 +29,9 @@ bool loader_has_string(const struct loader_cache *cache, const char *word);
 
 struct loader_options {
     struct loader_cache *cache; /* may be NULL */
+    /* Has the administrator's files before the disk does; may be NULL. A daemon's snapshot gets
+     * only files that were read with `check_trust`. */
+    struct snapshot *snapshot;
     const char *file;
     const char *lua_directory; /* `require` searches this directory, then its subdirectories */
     const struct site *site;   /* group configuration; must outlive the policy */
@@ -36,6 +39,7 @@ struct loader_options {
     struct world *world;
     bool check_trust; /* the policy will control real nodes: its files must pass
                          trust_check_path */
+    bool is_unused;   /* no daemon would run the policy, so its files stay out of a snapshot */
     bool checks;      /* also load the standard readiness checks; see policy_source */
     bool shares_code; /* with the other policies of `cache`; see policy_source */
     /* Callback that registers extra Lua globals for the policy; NULL: loader_add_globals. */

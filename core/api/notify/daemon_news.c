@@ -14,12 +14,21 @@ static char *format_subject(const json_t *problem, bool has_ended)
 {
     const char *name = json_text_at(problem, "subject");
     bool is_undelivered = member_equals(problem, "code", DAEMON_NEWS_UNDELIVERED);
+    bool is_refused = member_equals(problem, "code", DAEMON_NEWS_REFUSED);
 
     if (member_equals(problem, "code", "not-guarded")) {
         return text_format_alloc(
             has_ended ? "%s: resolved: the set-up is finished; no action needed"
                       : "%s is unguarded: its set-up is unfinished; check today",
             name);
+    }
+    if (is_refused || member_equals(problem, "code", DAEMON_NEWS_EDITED)) {
+        if (has_ended) {
+            return text_format_alloc("batond: resolved: its files are in use; no action needed");
+        }
+        return text_format_alloc(
+            "batond: an edit of the configuration is %s; check today",
+            is_refused ? "refused" : "not loaded");
     }
     if (has_ended && is_undelivered) {
         return text_format_alloc("batond: resolved: messages reach %s; no action needed", name);

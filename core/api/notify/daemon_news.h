@@ -1,4 +1,5 @@
-/* The messages about problems that belong to no group: those of a pool, and of the receivers. */
+/* The messages about problems that belong to no group: those of a pool, of the receivers, and of
+ * the configuration files. */
 #pragma once
 
 #include "engine/controller/controller.h"
@@ -6,6 +7,8 @@
 #include <jansson.h>
 
 #define DAEMON_NEWS_UNDELIVERED "undelivered" /* the code of a receiver's problem */
+#define DAEMON_NEWS_REFUSED     "config-refused"
+#define DAEMON_NEWS_EDITED      "config-edited"
 
 /* Adds a message for each lasting difference between the `current` and the `announced` problems,
  * and updates the latter. `since` has the time at which each difference appeared. All three are

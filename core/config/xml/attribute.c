@@ -194,16 +194,9 @@ void *attribute_grow_array(
 char *attribute_get_trusted_path(
     const struct reader *r, const xmlNode *node, const char *name, enum trust_rule rule)
 {
-    char *path = attribute_get_path(r, node, name), what[80];
+    char *path = attribute_get_path(r, node, name);
 
-    if (path != NULL) {
-        snprintf(what, sizeof what, "<%s>: %s", node->name, name);
-        files_check_permissions(rule, what, path, r->file, xml_line(node), r->report);
-        if (strcmp(name, "keytab") != 0) { /* the only binary file */
-            files_check_text(r, node, what, path);
-        }
-    }
-    return path;
+    return path != NULL ? files_use_named(r, node, name, rule, path) : NULL;
 }
 
 bool attribute_get_flag(const xmlNode *node, const char *name, bool fallback)

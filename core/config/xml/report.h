@@ -19,7 +19,8 @@ struct report {
     /* True if a daemon will use the configuration: its files' parent directories are checked
      * too. */
     bool check_trust;
-    void *checked_files; /* their paths, for tsearch(3) */
+    struct snapshot *snapshot; /* that of the configuration, or NULL */
+    void *checked_files;       /* their paths, for tsearch(3) */
 };
 
 /* Adds an error, shown as "file:line: text"; a line of 0 is omitted. */

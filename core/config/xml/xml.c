@@ -1,6 +1,7 @@
 #include "config/xml/xml.h"
 
 #include "base/text.h"
+#include "config/snapshot.h"
 #include "system/input/text_file.h"
 
 #include <libxml/parser.h>
@@ -104,15 +105,25 @@ xmlDoc *xml_parse_file(const char *file, struct report *report)
 {
     struct text_file_options options = {.max = XML_SIZE_MAX, .form = TEXT_FILE_BYTES};
     struct text_file content;
-    enum baton_err err = text_file_read(file, options, &content);
+    enum baton_err err = BATON_OK;
     xmlDoc *doc = NULL;
 
+    snapshot_watch(report->snapshot, file);
+    content.text = snapshot_find(report->snapshot, file, &content.len);
+    if (content.text == NULL && snapshot_hides(report->snapshot, file)) {
+        report_add_error(report, BATON_NOT_FOUND, file, 0, "is missing in the saved copy");
+        return NULL;
+    }
+    if (content.text == NULL) {
+        err = text_file_read(file, options, &content);
+    }
     if (err != BATON_OK) {
         report_add_error(report, err, file, 0, "%s", content.why);
     } else if (content.len == 0) {
         report_add_error(
             report, BATON_INVALID, file, 0, "the file is empty; is it still being written?");
     } else {
+        snapshot_add(report->snapshot, file, content.text, content.len);
         doc = xml_parse(content.text, content.len, file, report);
     }
     free(content.text);

@@ -3,6 +3,7 @@
 #include "base/names.h"
 #include "base/text.h"
 #include "config/config.h"
+#include "config/snapshot.h"
 #include "engine/policy/lint/lint.h"
 #include "live/journal/journal.h"
 #include "policy_loader/hook_folders.h"
@@ -12,6 +13,7 @@
 #include "readiness/readiness_facts.h"
 #include "system/privileges.h"
 
+#include <limits.h>
 #include <linux/capability.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,8 +24,11 @@
 #include <unistd.h>
 
 /* The configuration file and the user of batond.service. */
-#define SERVICE_FILE "/etc/baton/baton.xml"
-#define SERVICE_USER "baton"
+#define SERVICE_FILE  "/etc/baton/baton.xml"
+#define SERVICE_USER  "baton"
+
+#define FILE_LINE     "\nfile " /* followed by a hash of the content, a space, and the path */
+#define FILE_HASH_LEN 16
 
 struct check {
     const struct config *config;
@@ -120,7 +125,8 @@ static enum baton_err load_policy(
         loader_make_options(check->config, group, loader_stub_world(), site);
     enum baton_err err;
 
-    options.cache = check->cache;
+    options.cache = group->enabled ? check->cache : NULL;
+    options.is_unused = !group->enabled;
     err = loader_load_policy(&options, policy, error);
     if (err == BATON_OK) {
         err = check_local_rights(check->config, group, *policy, error);
@@ -168,7 +174,8 @@ static bool needs_early_check(const struct config *config, const struct config_g
     return !is_shipped && !repeats_policy(config, group);
 }
 
-enum baton_err check_policy_files(const struct config *config, struct baton_error *error)
+static enum baton_err check_policies(
+    const struct config *config, bool skips_none, struct baton_error *error)
 {
     struct loader_cache cache = {0};
     struct check check = {.config = config, .cache = &cache};
@@ -179,13 +186,85 @@ enum baton_err check_policy_files(const struct config *config, struct baton_erro
         struct policy *policy = NULL;
         struct site site;
 
-        if (group->enabled && needs_early_check(config, group)) {
+        if (group->enabled && (skips_none || needs_early_check(config, group))) {
             err = load_policy(&check, group, &site, &policy, error);
             policy_free(policy);
         }
     }
     loader_clear_cache(&cache);
     return err;
+}
+
+enum baton_err check_policy_files(const struct config *config, struct baton_error *error)
+{
+    return check_policies(config, false, error);
+}
+
+enum baton_err check_all_policies(const struct config *config, struct baton_error *error)
+{
+    return check_policies(config, true, error);
+}
+
+/* Prints the files that the snapshot has got after its first `n_skipped`. */
+static void print_files(const struct snapshot *snapshot, size_t n_skipped)
+{
+    const char *path;
+    json_t *bytes;
+    size_t i = 0;
+
+    json_object_foreach(snapshot->files, path, bytes)
+    {
+        if (i++ >= n_skipped) {
+            printf(
+                FILE_LINE "%016llx %s\n",
+                (unsigned long long)text_hash(TEXT_HASH, json_string_value(bytes)), path);
+        }
+    }
+}
+
+enum baton_err check_complete_snapshot(
+    const struct config *config, const char *lines, struct baton_error *error)
+{
+    struct loader_options options = {.snapshot = config->snapshot, .check_trust = true};
+    enum baton_err err = BATON_OK;
+
+    for (const char *at = lines; err == BATON_OK && (at = strstr(at, FILE_LINE)) != NULL; at++) {
+        const char *hash = at + strlen(FILE_LINE);
+        const char *path = hash + strnlen(hash, FILE_HASH_LEN + 1);
+        char *name = text_format_alloc(POLICY_PATH "%.*s", (int)strcspn(path, "\n"), path);
+        char *text = NULL, file[PATH_MAX];
+        size_t len;
+
+        err = loader_read_module(&options, name, &text, &len, file, sizeof file, error);
+        if (err == BATON_OK && text_hash(TEXT_HASH, text) != strtoull(hash, NULL, 16)) {
+            err = baton_fail(
+                error, BATON_REFUSED, "%s has changed while it was checked; reload again", file);
+        }
+        free(text);
+        free(name);
+    }
+    return err;
+}
+
+enum baton_err check_load_config(
+    const char *file, const char *node, const json_t *candidate, struct config **out,
+    struct baton_error *error)
+{
+    struct snapshot *snapshot = snapshot_new();
+    const char *main_name = json_string_value(json_object_get(candidate, "main")), *name;
+    json_t *bytes;
+
+    snapshot->has_all_xml = main_name != NULL;
+    json_object_foreach(json_object_get(candidate, "files"), name, bytes)
+    {
+        char *path = name[0] == '/' ? strdup(name) : text_format_alloc("%s/../%s", file, name);
+
+        snapshot_give(
+            snapshot, text_equals(name, main_name) ? file : path, json_string_value(bytes),
+            json_string_length(bytes));
+        free(path);
+    }
+    return config_load_snapshot(file, node, snapshot, out, error);
 }
 
 static void print_warnings(
@@ -313,14 +392,15 @@ static void check_journal(const struct config *config, struct baton_error *all)
 }
 
 enum baton_err check_configuration(
-    const char *file, const char *node, const char *running, struct baton_error *error)
+    const char *file, const char *node, const char *running, const json_t *candidate,
+    struct baton_error *error)
 {
     bool for_reload = running != NULL;
     struct loader_cache cache = {0};
     struct check check = {.cache = &cache, .running = running, .for_reload = for_reload};
     struct config *config = NULL;
     struct baton_error of_hooks = {0};
-    enum baton_err err = config_load_for_daemon(file, node, &config, error);
+    enum baton_err err = check_load_config(file, node, candidate, &config, error);
 
     if (err == BATON_OK) { /* before the switch, as the daemon's user may not read the settings */
         hook_folders_check_settings(config, report_hook_settings, for_reload ? NULL : &of_hooks);
@@ -331,12 +411,14 @@ enum baton_err check_configuration(
         config_free(config);
         config = NULL;
         if (err == BATON_OK) {
-            err = config_load_for_daemon(file, node, &config, error);
+            err = check_load_config(file, node, candidate, &config, error);
         }
     }
     if (err != BATON_OK) {
         return err;
     }
+    size_t n_xml_files = json_object_size(config->snapshot->files);
+
     check.config = config;
     if (!for_reload && config->user == NULL) {
         check_unprivileged(file, node);
@@ -348,7 +430,9 @@ enum baton_err check_configuration(
     for (int i = 0; i < config->n_groups; i++) {
         check_group(&check, &config->group[i], error);
     }
-    if (!for_reload) {
+    if (for_reload) {
+        print_files(config->snapshot, n_xml_files);
+    } else {
         check_journal(config, error);
     }
     loader_clear_cache(&cache);

@@ -6,8 +6,12 @@
  * failover tool, or share its configuration with a normal daemon. */
 #include "base/text.h"
 #include "engine/shadow/shadow.h"
+#include "programs/batond/accepted.h"
+#include "programs/batond/check.h"
 #include "programs/batond/internal.h"
+#include "report/status/problem.h"
 
+#include <fcntl.h>
 #include <libgen.h>
 #include <malloc.h>
 #include <signal.h>
@@ -16,8 +20,17 @@
 #include <sys/stat.h>
 #include <systemd/sd-daemon.h>
 #include <time.h>
+#include <unistd.h>
 
 /* ---- Configuration ---- */
+
+struct daemon_config *daemon_config_new(struct config *config)
+{
+    struct daemon_config *counted = calloc(1, sizeof *counted);
+
+    counted->config = config;
+    return daemon_config_ref(counted);
+}
 
 struct daemon_config *daemon_config_ref(struct daemon_config *config)
 {
@@ -44,21 +57,19 @@ static void add_suffix(struct config *config, char **path, const char *suffix)
 enum baton_err daemon_config_load(
     const struct daemon_setup *setup, struct daemon_config **out, struct baton_error *error)
 {
-    struct daemon_config *config = calloc(1, sizeof *config);
-    enum baton_err err;
+    struct config *config;
+    enum baton_err err =
+        check_load_config(setup->config_file, setup->node, setup->candidate, &config, error);
 
-    err = config_load_for_daemon(setup->config_file, setup->node, &config->config, error);
     if (err != BATON_OK) {
-        free(config);
         return err;
     }
-    config->refcount = 1;
     if (setup->shadow) { /* shadow mode avoids the paths and the port of the normal daemon */
-        add_suffix(config->config, &config->config->state_directory, "/shadow");
-        add_suffix(config->config, &config->config->control_socket, ".shadow");
-        config->config->api.port++;
+        add_suffix(config, &config->state_directory, "/shadow");
+        add_suffix(config, &config->control_socket, ".shadow");
+        config->api.port++;
     }
-    *out = config;
+    *out = daemon_config_new(config);
     return BATON_OK;
 }
 
@@ -152,7 +163,7 @@ static enum baton_err open_io(struct daemon *daemon, struct baton_error *error)
     const struct config *config = daemon->config->config;
     struct journal_setup journal = {
         .directory = config->state_directory, .keep_ms = config->keep_ms};
-    struct live_setup live = {.config = config, .runner = daemon->runner};
+    struct live_setup live = {.config = config};
     struct event_config *base_config = event_config_new();
     enum baton_err err;
 
@@ -176,6 +187,9 @@ static enum baton_err open_io(struct daemon *daemon, struct baton_error *error)
         return err;
     }
     live.journal = daemon->journal;
+    if (daemon->process.runner > 0) { /* A second attempt to start needs the runner too. */
+        live.runner = fcntl(daemon->process.runner, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+    }
     err = live_new(&live, &daemon->live, error);
     daemon->world = daemon->servers.world = daemon->live;
     daemon->expiry = certificate_expiry_new(config, config->state_directory, daemon->live);
@@ -196,8 +210,12 @@ static void retry_logins(void *arg)
 static json_t *list_problems(void *arg)
 {
     const struct daemon *daemon = arg;
+    json_t *problems = notifier_list_problems(daemon->notifier);
 
-    return notifier_list_problems(daemon->notifier);
+    if (config_watch_get_problem(daemon->watch) != NULL) {
+        problem_insert(problems, json_incref(config_watch_get_problem(daemon->watch)));
+    }
+    return problems;
 }
 
 static void queue_test_message(void *arg)
@@ -241,28 +259,11 @@ static enum baton_err open_api(struct daemon *daemon, struct baton_error *error)
     return control_new(&control, &daemon->control, error);
 }
 
-static enum baton_err prepare_daemon(struct daemon *daemon, struct baton_error *error)
-{
-    enum baton_err err = daemon_config_load(&daemon->setup, &daemon->config, error);
-
-    if (err == BATON_OK) {
-        err = drop_root(daemon, error);
-    }
-    if (err == BATON_OK) {
-        err = open_io(daemon, error);
-    }
-    if (err == BATON_OK) {
-        release_removed_groups(daemon);
-    }
-    return err;
-}
-
 static enum baton_err start_daemon(struct daemon *daemon, struct baton_error *error)
 {
     enum baton_err err = daemon_start_groups(daemon, error);
 
     if (err == BATON_OK) {
-        release_save_config(daemon);
         daemon->trial = reload_trial_new(daemon);
         daemon->presence = pool_presence_new(daemon);
         daemon->notifier = notifier_new(daemon);
@@ -304,7 +305,8 @@ static void free_events(struct daemon *daemon)
     }
 }
 
-static void free_daemon(struct daemon *daemon)
+/* Leaves the daemon as it was before its start, but for the state of the process. */
+static void close_daemon(struct daemon *daemon)
 {
     control_free(daemon->control);
     daemon->control = NULL;
@@ -318,6 +320,7 @@ static void free_daemon(struct daemon *daemon)
     }
     journal_close(daemon->journal);
     daemon_cancel_dry_runs(daemon);
+    config_watch_free(daemon->watch);
     pool_mode_free(daemon->shared);
     certificate_expiry_free(daemon->expiry);
     etcd_health_free(daemon->etcd_health);
@@ -332,22 +335,78 @@ static void free_daemon(struct daemon *daemon)
     }
     free(daemon->group);
     free(daemon->controller);
-    free(daemon);
+    *daemon = (struct daemon){.setup = daemon->setup, .process = daemon->process};
+}
+
+/* Does everything before the event loop, with the configuration that the daemon has. */
+static enum baton_err open_daemon(struct daemon *daemon, struct baton_error *error)
+{
+    enum baton_err err = open_io(daemon, error);
+
+    err = err == BATON_OK ? release_removed_groups(daemon, error) : err;
+    if (err != BATON_OK) {
+        return err;
+    }
+    return daemon->setup.release ? BATON_OK : start_daemon(daemon, error);
+}
+
+/* Starts over from the last accepted configuration, after the files have failed with `error`. */
+static enum baton_err open_from_copy(struct daemon *daemon, struct baton_error *error)
+{
+    bool were_files_loaded = daemon->base != NULL;
+    struct baton_error second = {0};
+    enum baton_err err;
+
+    close_daemon(daemon);
+    err = first_config_from_copy(daemon, &second);
+    err = err == BATON_OK ? open_daemon(daemon, &second) : err;
+    /* Both fail alike if the cause is outside the configuration, such as a locked journal. */
+    bool is_repeated = were_files_loaded && daemon->base != NULL && second.code == error->code;
+
+    if (err == BATON_OK) {
+        daemon_log(
+            daemon, WORLD_ALERT, NULL,
+            "the files are refused, so batond uses the last accepted configuration: %s",
+            error->text);
+    } else if (second.code != BATON_OK && !is_repeated) {
+        text_join(
+            error->text, sizeof error->text, "\n",
+            "The last accepted configuration can't be used either: %s", second.text);
+    }
+    return err;
 }
 
 enum baton_err daemon_run(const struct daemon_setup *setup, struct baton_error *error)
 {
     struct daemon *daemon = calloc(1, sizeof *daemon);
+    const char *refusal = NULL;
     enum baton_err err;
 
     daemon->setup = *setup;
-    err = prepare_daemon(daemon, error);
+    daemon->process.is_started_by_root = geteuid() == 0;
+    daemon->process.note = start_note_read(setup->config_file);
+    err = first_config_from_files(daemon, error);
+    err = err == BATON_OK ? accepted_check_refusal(daemon->config->config, error) : err;
+    err = err == BATON_OK ? open_daemon(daemon, error) : err;
+    if (err != BATON_OK && !setup->shadow) {
+        refusal = error->text;
+        err = open_from_copy(daemon, error);
+    }
+    if (daemon->process.runner > 0) {
+        close(daemon->process.runner);
+    }
     if (err == BATON_OK && setup->release) {
         release_groups(daemon, NULL);
+        accepted_remove(daemon->config->config->state_directory);
     } else if (err == BATON_OK) {
-        err = start_daemon(daemon, error);
-        err = err == BATON_OK ? run_event_loop(daemon, error) : err;
+        if (refusal == NULL) {
+            first_config_save_note(daemon);
+        }
+        daemon->watch = config_watch_new(daemon, refusal);
+        err = run_event_loop(daemon, error);
     }
-    free_daemon(daemon);
+    close_daemon(daemon);
+    json_decref(daemon->process.note);
+    free(daemon);
     return err;
 }

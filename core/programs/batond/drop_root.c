@@ -63,31 +63,35 @@ static enum baton_err check_writable(const struct config *config, struct baton_e
 }
 
 /* Starts baton-runner, while still root, if hooks are to run as another user than the daemon. */
-static enum baton_err start_hook_runner(struct daemon *daemon, struct baton_error *error)
+static enum baton_err start_hook_runner(
+    struct daemon *daemon, const struct config *config, struct baton_error *error)
 {
-    const struct config *config = daemon->config->config;
     struct hooks_user user;
     enum baton_err err = hooks_find_user(config->hooks_user, false, &user, error);
 
     if (err != BATON_OK || !user.other || strcmp(user.name, config->user) == 0) {
         return err;
     }
-    return runner_link_fork(&user, &daemon->runner, error);
+    return runner_link_fork(&user, &daemon->process.runner, error);
+}
+
+enum baton_err become_user(
+    struct daemon *daemon, const struct config *config, struct baton_error *error)
+{
+    enum baton_err err;
+
+    make_directories(config);
+    err = daemon->process.runner == 0 ? start_hook_runner(daemon, config, error) : BATON_OK;
+    if (err == BATON_OK) {
+        err = privileges_switch_user(config->user, error);
+    }
+    return err == BATON_OK ? check_writable(config, error) : err;
 }
 
 static enum baton_err switch_from_root(struct daemon *daemon, struct baton_error *error)
 {
-    const struct config *config = daemon->config->config;
-    enum baton_err err;
+    enum baton_err err = become_user(daemon, daemon->config->config, error);
 
-    make_directories(config);
-    err = start_hook_runner(daemon, error);
-    if (err == BATON_OK) {
-        err = privileges_switch_user(config->user, error);
-    }
-    if (err == BATON_OK) {
-        err = check_writable(config, error);
-    }
     if (err == BATON_OK) {
         daemon_config_unref(daemon->config);
         daemon->config = NULL;
@@ -143,6 +147,20 @@ static enum baton_err check_directories(const struct config *config, struct bato
     return err;
 }
 
+enum baton_err confine_process(struct daemon *daemon, struct baton_error *error)
+{
+    struct daemon_process *process = &daemon->process;
+    /* NOLINTNEXTLINE(*NullDereference): switch_from_root has loaded it again */
+    enum baton_err err = check_directories(daemon->config->config, error);
+
+    if (err == BATON_OK && !process->is_confined) {
+        privileges_harden();
+        syscall_filter_load(process->filter_error, sizeof process->filter_error);
+        process->is_confined = true;
+    }
+    return err;
+}
+
 enum baton_err drop_root(struct daemon *daemon, struct baton_error *error)
 {
     const char *user = daemon->config->config->user;
@@ -152,15 +170,7 @@ enum baton_err drop_root(struct daemon *daemon, struct baton_error *error)
         err =
             geteuid() == 0 ? switch_from_root(daemon, error) : privileges_switch_user(user, error);
     }
-    if (err == BATON_OK) {
-        /* NOLINTNEXTLINE(*NullDereference): switch_from_root has loaded it again */
-        err = check_directories(daemon->config->config, error);
-    }
-    if (err == BATON_OK) {
-        privileges_harden();
-        syscall_filter_load(daemon->filter_error, sizeof daemon->filter_error);
-    }
-    return err;
+    return err == BATON_OK ? confine_process(daemon, error) : err;
 }
 
 void log_privileges(struct daemon *daemon)
@@ -172,7 +182,7 @@ void log_privileges(struct daemon *daemon)
         daemon, WORLD_INFO, NULL, "%s%s", text,
         geteuid() == 0 ? "; to drop root privileges, add <daemon user=\"…\"/> to the configuration"
                        : "");
-    if (daemon->filter_error[0] != '\0') {
-        daemon_log(daemon, WORLD_WARNING, NULL, "%s", daemon->filter_error);
+    if (daemon->process.filter_error[0] != '\0') {
+        daemon_log(daemon, WORLD_WARNING, NULL, "%s", daemon->process.filter_error);
     }
 }

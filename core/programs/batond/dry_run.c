@@ -28,6 +28,7 @@ struct dry_run_job {
     struct daemon *daemon;
     struct control_dry_run request;
     const char *checked; /* not NULL: the job is part of a real reload; see reload_inspect */
+    json_t *(*run)(struct daemon *daemon); /* not NULL: the job is only this function */
     control_dry_run_fn *done;
     void *arg;
     pid_t pid; /* 0 while the journal is read */
@@ -62,6 +63,9 @@ static json_t *simulate(
         .html = request->html,
     };
 
+    if (job->run != NULL) {
+        return job->run(daemon);
+    }
     if (job->checked != NULL) {
         struct daemon_config *config;
 
@@ -70,6 +74,7 @@ static json_t *simulate(
                    : NULL;
     }
     if (request->group[0] == '\0') {
+        daemon->setup.candidate = request->candidate;
         return reload_preview(daemon, &dry_run, request->force, error);
     }
     if (index < 0) {
@@ -128,6 +133,7 @@ static void finish_job(struct dry_run_job *job, json_t *report, const struct bat
     LL_DELETE(job->daemon->dry_runs, job);
     job->done(job->arg, report, failed);
     json_decref(job->request.events);
+    json_decref(job->request.candidate);
     free(job);
 }
 
@@ -216,6 +222,17 @@ void daemon_inspect_reload(
 
     *job = (struct dry_run_job){
         .daemon = daemon, .request.force = force, .checked = checked, .done = done, .arg = arg};
+    LL_APPEND(daemon->dry_runs, job);
+    on_steps_read(job, NULL, NULL);
+}
+
+void daemon_run_in_child(
+    struct daemon *daemon, json_t *(*run)(struct daemon *daemon), control_dry_run_fn *done,
+    void *arg)
+{
+    struct dry_run_job *job = malloc(sizeof *job);
+
+    *job = (struct dry_run_job){.daemon = daemon, .run = run, .done = done, .arg = arg};
     LL_APPEND(daemon->dry_runs, job);
     on_steps_read(job, NULL, NULL);
 }

@@ -25,7 +25,8 @@ struct daemon_setup { /* the strings are borrowed */
     const char *config_file;
     const char *node; /* name of this controller in a pool; NULL: see config_load_for_daemon */
     bool shadow;
-    bool release; /* only release the nodes of all groups, and exit */
+    bool release;            /* only release the nodes of all groups, and exit */
+    const json_t *candidate; /* only in a dry run: files that replace those on disk, or NULL */
 };
 
 /* A reference-counted configuration. The I/O layer and the groups' policies point into it. */
@@ -42,6 +43,15 @@ struct daemon_group {
     struct site *site;            /* the group's nodes and settings, which its policy points into */
     bool skipped;                 /* the last reload skipped this group */
     struct recent *recent;
+};
+
+/* What outlasts a failed attempt to start. */
+struct daemon_process {
+    bool is_started_by_root;
+    bool is_confined; /* see confine_process */
+    json_t *note;     /* see start_note_read */
+    int runner;       /* connection to baton-runner, which runs hooks as another user; 0: none */
+    char filter_error[160]; /* error of syscall_filter_load; empty on success */
 };
 
 struct daemon {
@@ -69,8 +79,8 @@ struct daemon {
     struct reload_trial *trial;
     struct dry_run_job *dry_runs;
     const json_t *machines; /* during a reload, "machines" of reload_inspect; otherwise NULL */
-    int runner; /* connection to baton-runner, which runs hooks as another user; 0: none */
-    char filter_error[160]; /* error of syscall_filter_load; empty on success */
+    struct config_watch *watch;
+    struct daemon_process process;
 };
 
 /* Starts the daemon, runs its event loop until a signal ends it, and frees the daemon. */
@@ -78,6 +88,7 @@ enum baton_err daemon_run(const struct daemon_setup *setup, struct baton_error *
 
 /* daemon_config_ref adds a reference and returns its argument. daemon_config_unref releases a
  * reference and frees the configuration with the last one; it accepts NULL. */
+struct daemon_config *daemon_config_new(struct config *config); /* takes over `config` */
 struct daemon_config *daemon_config_ref(struct daemon_config *config);
 void daemon_config_unref(struct daemon_config *config);
 enum baton_err daemon_config_load(
@@ -178,11 +189,38 @@ void uptime_save(struct daemon *daemon, struct daemon_group *const *group, int c
 struct heartbeat *heartbeat_new(struct daemon *daemon);
 void heartbeat_free(struct heartbeat *heartbeat); /* accepts NULL */
 
+/* ---- first_config.c ---- */
+
+/* Both set the daemon's configuration, and drop root's privileges. Without a copy of this
+ * configuration, the second returns BATON_NOT_FOUND and may leave `error` alone. */
+enum baton_err first_config_from_files(struct daemon *daemon, struct baton_error *error);
+enum baton_err first_config_from_copy(struct daemon *daemon, struct baton_error *error);
+/* Updates the start note, if the daemon's configuration needs another. */
+void first_config_save_note(struct daemon *daemon);
+
+/* ---- config_watch.c ---- */
+
+/* Saves the daemon's configuration as accepted. `refusal` is why the start from the files has
+ * failed, or NULL. */
+struct config_watch *config_watch_new(struct daemon *daemon, const char *refusal);
+/* Accepts NULL. Call it after daemon_cancel_dry_runs. */
+void config_watch_free(struct config_watch *watch);
+/* To be called after a reload has replaced the daemon's configuration, and after one has failed. */
+void config_watch_accept(struct config_watch *watch);
+void config_watch_refuse(struct config_watch *watch, const char *why, bool hides_failure);
+/* Returns the borrowed problem of files that are not those in use, or NULL. */
+json_t *config_watch_get_problem(const struct config_watch *watch);
+
 /* ---- drop_root.c ---- */
 
 /* Switches to the configured user, if any, and rereads the configuration as that user; then drops
  * all unneeded privileges. Must be called before any thread is started. */
 enum baton_err drop_root(struct daemon *daemon, struct baton_error *error);
+/* The two halves of drop_root, which read no configuration. The first is only for root, and uses
+ * the users, the state directory and the socket of `config`. */
+enum baton_err become_user(
+    struct daemon *daemon, const struct config *config, struct baton_error *error);
+enum baton_err confine_process(struct daemon *daemon, struct baton_error *error);
 void log_privileges(struct daemon *daemon);
 
 /* ---- reload_trial.c ---- */
@@ -192,6 +230,7 @@ struct reload_trial; /* checks a new configuration in a child process */
 struct reload_trial *reload_trial_new(struct daemon *daemon);
 /* Stops the process that checks a new configuration, and fails waiting reloads. Accepts NULL. */
 void reload_trial_free(struct reload_trial *trial);
+bool reload_trial_is_busy(const struct reload_trial *trial); /* a reload is being checked */
 
 /* Checks the configuration in a child process, applies it if the check passes, and logs the result.
  * `arg` is the daemon; `done` may be NULL, see control.h. */
@@ -211,6 +250,10 @@ void daemon_inspect_reload(
     struct daemon *daemon, const char *checked, bool force, control_dry_run_fn *done, void *arg);
 /* Ends that process, if there is one, and calls its `done` with an error. */
 void daemon_cancel_inspection(struct daemon *daemon);
+/* Calls `run` in a child process, and `done` with its result. */
+void daemon_run_in_child(
+    struct daemon *daemon, json_t *(*run)(struct daemon *daemon), control_dry_run_fn *done,
+    void *arg);
 /* Ends the dry runs in progress. Call it after closing the journal. */
 void daemon_cancel_dry_runs(struct daemon *daemon);
 enum baton_err daemon_open_simulation(
@@ -269,12 +312,13 @@ enum baton_err reload_check_machines(
 
 /* ---- release.c. The daemon must have no groups while it releases some. ---- */
 
-/* Saves the configuration, for release_removed_groups at the next start. */
-void release_save_config(const struct daemon *daemon);
+/* False in shadow mode, and in a pool, which may go on guarding a group without this daemon. */
+bool release_is_sole_controller(const struct daemon *daemon);
 /* Releases the nodes of the configured groups that `kept`, which may be NULL, lacks. Blocks. */
 void release_groups(struct daemon *daemon, const struct config *kept);
-/* Does the same for the groups that only the saved configuration has. */
-void release_removed_groups(struct daemon *daemon);
+/* Does the same for the groups that only the last accepted configuration has. Releases nothing if
+ * a policy of the daemon's configuration is refused. */
+enum baton_err release_removed_groups(struct daemon *daemon, struct baton_error *error);
 /* Logs what remains on the nodes that a group loses with a reload. */
 void release_log_nodes(
     struct daemon *daemon, const struct config_group *was, const struct config_group *wanted);

@@ -81,7 +81,7 @@ static int run_check(const struct daemon_setup *setup, pid_t daemon, const char 
         program_invocation_short_name = (char *)"batond";
         exit_with_parent(daemon);
     }
-    if (check_configuration(setup->config_file, setup->node, running, &error) != BATON_OK) {
+    if (check_configuration(setup->config_file, setup->node, running, NULL, &error) != BATON_OK) {
         return report_error(&error);
     }
     if (daemon == 0) {

@@ -121,12 +121,12 @@ json_t *notifier_list_problems(const struct notifier *n)
 }
 
 /* Adds the messages that tell the other receivers of one that can't be reached, and those about
- * groups that are not guarded. */
+ * groups that are not guarded and files that are not in use. */
 static void report_own_problems(struct notifier *n, json_t *messages)
 {
     const struct config *config = n->daemon->config->config;
     int64_t now_ms = world_now_ms(n->daemon->world);
-    json_t *current = json_object();
+    json_t *current = json_object(), *of_files = config_watch_get_problem(n->daemon->watch);
 
     for (int i = 0; i < config->n_receivers && config->n_receivers > 1; i++) {
         const json_t *error = find_error(n, &config->receiver[i]);
@@ -149,6 +149,9 @@ static void report_own_problems(struct notifier *n, json_t *messages)
             json_object_set_new(
                 current, group->name, problem_new_unguarded(group->name, group->awaits));
         }
+    }
+    if (of_files != NULL) {
+        json_object_set(current, json_text_at(of_files, "subject"), of_files);
     }
     daemon_news_announce(n->daemon->world, current, n->undelivered, n->undelivered_since, messages);
     json_decref(current);

@@ -4,42 +4,20 @@
 #include "base/text.h"
 #include "engine/group/memory.h"
 #include "live/removal/removal.h"
+#include "programs/batond/accepted.h"
+#include "programs/batond/check.h"
 #include "programs/batond/internal.h"
-#include "system/json_file.h"
 
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 #include <systemd/sd-daemon.h>
 
-#define COPY_FILE "last-config.json"
-#define ADVICE    "see \"Cleaning a node by hand\" in baton-servers(7)"
+#define ADVICE "see \"Cleaning a node by hand\" in baton-servers(7)"
 
-/* A pool of controllers may go on guarding a group without this daemon. */
-static bool is_sole_controller(const struct daemon *daemon)
+bool release_is_sole_controller(const struct daemon *daemon)
 {
     return !daemon->setup.shadow && daemon->config->config->pool == NULL;
-}
-
-void release_save_config(const struct daemon *daemon)
-{
-    const struct config *config = daemon->config->config;
-    char *file = text_format_alloc("%s/" COPY_FILE, config->state_directory);
-    json_t *groups = json_array(), *sources = json_array();
-    json_t *copy = json_pack("{s:o,s:o}", "groups", groups, "sources", sources);
-
-    for (int i = 0; i < config->n_groups && is_sole_controller(daemon); i++) {
-        if (config->group[i].enabled) {
-            json_array_append_new(groups, json_string(config->group[i].name));
-        }
-    }
-    for (int i = 0; i < config->n_sources; i++) {
-        json_array_append_new(
-            sources, json_pack("[s,s]", config->source[i].file, config->source[i].text));
-    }
-    json_file_save(file, copy);
-    json_decref(copy);
-    free(file);
 }
 
 /* Returns true if a group of `config`, from the index `first` on, has a node with that address. */
@@ -201,54 +179,53 @@ void release_log_nodes(
     }
 }
 
-static enum baton_err run_copy(
-    struct daemon *daemon, const json_t *sources, struct baton_error *error)
+static enum baton_err run_copy(struct daemon *daemon, const json_t *copy, struct baton_error *error)
 {
-    struct config_source *source = calloc(json_array_size(sources) + 1, sizeof *source);
-    struct daemon_config *current = daemon->config, copy = {.refcount = 1};
-    enum baton_err err;
-    int count = 0;
+    struct daemon_config *current = daemon->config;
+    struct config *config;
+    enum baton_err err =
+        accepted_load(copy, current->config->state_directory, NULL, &config, error);
 
-    while (json_unpack(
-               json_array_get(sources, (size_t)count), "[s,s]", &source[count].file,
-               &source[count].text) == 0) {
-        count++;
-    }
-    err = count > 0 ? config_load_copy(source, count, &copy.config, error)
-                    : baton_fail(error, BATON_INVALID, COPY_FILE " is damaged");
     if (err == BATON_OK) {
-        copy.config->hooks_user = current->config->hooks_user;
-        daemon->config = &copy;
-        live_set_config(daemon->live, copy.config);
+        config->hooks_user = current->config->hooks_user;
+        daemon->config = daemon_config_new(config);
+        live_set_config(daemon->live, config);
         release_groups(daemon, current->config);
         live_set_config(daemon->live, current->config);
+        daemon_config_unref(daemon->config);
         daemon->config = current;
     }
-    config_free(copy.config);
-    free(source);
     return err;
 }
 
-void release_removed_groups(struct daemon *daemon)
+static json_t *read_copy(const char *state_directory)
 {
-    char *file = text_format_alloc("%s/" COPY_FILE, daemon->config->config->state_directory);
-    json_t *copy = is_sole_controller(daemon) ? json_file_load(file) : NULL;
-    struct baton_error error = {0};
+    return accepted_exists(state_directory) ? accepted_read(state_directory, NULL)
+                                            : accepted_read_old(state_directory);
+}
+
+enum baton_err release_removed_groups(struct daemon *daemon, struct baton_error *error)
+{
+    const struct config *config = daemon->config->config;
+    json_t *copy = release_is_sole_controller(daemon) ? read_copy(config->state_directory) : NULL;
+    struct baton_error failure = {0};
     const char *removed = NULL;
     const json_t *name;
+    enum baton_err err;
     size_t i;
 
     json_array_foreach(json_object_get(copy, "groups"), i, name)
     {
-        if (reload_find_group(daemon->config->config, json_string_value(name)) == NULL) {
+        if (reload_find_group(config, json_string_value(name)) == NULL) {
             removed = json_string_value(name);
         }
     }
-    if (removed != NULL && run_copy(daemon, json_object_get(copy, "sources"), &error) != BATON_OK) {
+    err = removed != NULL ? check_all_policies(config, error) : BATON_OK;
+    if (removed != NULL && err == BATON_OK && run_copy(daemon, copy, &failure) != BATON_OK) {
         daemon_log(
             daemon, WORLD_ALERT, removed,
-            "can't release the nodes of this removed group: %s; " ADVICE, error.text);
+            "can't release the nodes of this removed group: %s; " ADVICE, failure.text);
     }
     json_decref(copy);
-    free(file);
+    return err;
 }

@@ -252,7 +252,7 @@ static void switch_config(struct daemon *daemon, struct daemon_config *config)
     if (daemon->presence != NULL) {
         pool_presence_reload(daemon->presence);
     }
-    release_save_config(daemon);
+    config_watch_accept(daemon->watch);
 }
 
 /* Adds the new groups. This runs last, because the I/O layer must already have their nodes. */
@@ -303,6 +303,9 @@ enum baton_err reload_apply(struct daemon *daemon, const char *checked, struct b
         if (config->group[i].enabled) {
             err = prepare_group(daemon, new_config, &config->group[i], checked, &update[i], error);
         }
+    }
+    if (err == BATON_OK) {
+        err = check_complete_snapshot(config, checked, error);
     }
     if (err == BATON_OK) {
         err = switch_policies(

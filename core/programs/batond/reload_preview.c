@@ -177,7 +177,8 @@ json_t *reload_preview(
     json_t *groups = json_array(), *inspection, *refusal;
 
     if (reload_require_idle(daemon, error) != BATON_OK ||
-        check_configuration(daemon->config->config->file, daemon->setup.node, "", error) !=
+        check_configuration(
+            daemon->config->config->file, daemon->setup.node, "", daemon->setup.candidate, error) !=
             BATON_OK ||
         daemon_config_load(&daemon->setup, &config, error) != BATON_OK) {
         return NULL;
@@ -188,8 +189,11 @@ json_t *reload_preview(
     if (reload_check_changes(daemon, config->config, error) != BATON_OK) {
         return NULL;
     }
-    /* If no group has changed, a reload gives those that are not well another try. */
-    for (int retries = 0; retries < 2 && json_array_size(groups) == 0; retries++) {
+    /* If no group has changed, a reload gives those that are not well another try. That is no
+     * change by a candidate. */
+    int rounds = daemon->setup.candidate != NULL ? 1 : 2;
+
+    for (int retries = 0; retries < rounds && json_array_size(groups) == 0; retries++) {
         for (int i = 0; i < config->config->n_groups && error->code == BATON_OK; i++) {
             const struct config_group *group = &config->config->group[i];
             int index = daemon_find_group(daemon, group->name);

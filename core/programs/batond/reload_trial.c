@@ -21,11 +21,11 @@
 #include <unistd.h>
 #include <utlist.h>
 
-#define TRIAL_OUTPUT_MAX  (1024 * 1024) /* limit of the check's output; enough for 40,000 groups */
-#define TRIAL_TIMEOUT_S   60            /* base timeout of the configuration check */
-#define TRIAL_GROUP_S     5             /* added to the configuration check's timeout per group */
-#define TRIAL_END_MS      500           /* time to wait for the child at shutdown */
-#define TRIAL_DIGESTS_MAX 65536         /* the groups whose digests do not fit are linted again */
+#define TRIAL_OUTPUT_MAX  (8 << 20) /* limit of the check's output; enough for 40,000 groups */
+#define TRIAL_TIMEOUT_S   60        /* base timeout of the configuration check */
+#define TRIAL_GROUP_S     5         /* added to the configuration check's timeout per group */
+#define TRIAL_END_MS      500       /* time to wait for the child at shutdown */
+#define TRIAL_DIGESTS_MAX 65536     /* the groups whose digests do not fit are linted again */
 #define TRIAL_PATH_MAX    4096
 #define TRIAL_WARNING     ": warning: "
 #define TRIAL_PROGRAM     "batond: " /* prefix of the child's error messages */
@@ -45,6 +45,7 @@ struct reload_trial {
         *next_waiters; /* reload requests that wait for this configuration check and the next */
     bool pending;      /* another reload was requested during the check */
     bool force, next_force; /* a request for this check, or for the next, has --force */
+    bool hides_failure;     /* reload_inspect has refused the edit */
     char *checked;          /* the check's output, while reload_inspect runs; otherwise NULL */
     char warnings[BATON_ERROR_TEXT_MAX * 4];
 };
@@ -77,7 +78,9 @@ static void finish_reload(struct reload_trial *trial, const struct baton_error *
     } else {
         daemon_log(
             daemon, WORLD_ALERT, NULL, "not reloaded, nothing has changed: %s", failed->text);
+        config_watch_refuse(daemon->watch, failed->text, trial->hides_failure);
     }
+    trial->hides_failure = false;
     sd_notify(0, "READY=1");
     answer_requests(&trial->waiters, failed, failed == NULL ? trial->warnings : "");
     trial->waiters = trial->next_waiters;
@@ -137,6 +140,7 @@ static void on_inspected(void *arg, json_t *inspection, const struct baton_error
         baton_fail(&error, failed->code, "can't inspect the edit: %s", failed->text);
     } else if (json_object_get(inspection, "refusal") != NULL) {
         baton_fail(&error, BATON_REFUSED, "%s", json_text_at(inspection, "refusal"));
+        trial->hides_failure = true;
     } else if (reload_apply(trial->daemon, trial->checked, &error) == BATON_OK) {
         error.code = BATON_OK;
     }
@@ -286,10 +290,15 @@ static void start_check(struct reload_trial *trial)
     }
 }
 
+bool reload_trial_is_busy(const struct reload_trial *trial)
+{
+    return trial->child != NULL || trial->checked != NULL;
+}
+
 void daemon_reload(void *arg, bool force, control_reloaded_fn *done, void *done_arg)
 {
     struct reload_trial *trial = ((struct daemon *)arg)->trial;
-    bool is_busy = trial->child != NULL || trial->checked != NULL;
+    bool is_busy = reload_trial_is_busy(trial);
     struct trial_waiter **list = is_busy ? &trial->next_waiters : &trial->waiters, *waiter;
 
     if (done != NULL) {

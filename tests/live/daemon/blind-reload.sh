@@ -47,6 +47,12 @@ is_refused "a policy without its base" "service dies, service hangs"
 : >"$work/batond.log" && kill -HUP "$daemon"
 wait_for 30 grep -aq "not reloaded.*service dies" "$work/batond.log" || fail "SIGHUP is not refused"
 has_status .policy.watches_service || fail "a refused reload has changed the policy"
+is_reported() { run_baton status --json | jq -e -n 'any(input.problems[]?; .code == "config-refused")' >/dev/null; }
+for restart in first second; do
+    wait_for 30 is_reported || fail "the refused edit is no problem"
+    stop_daemon && start_daemon batond.log
+    wait_for 30 has_status .policy.watches_service || fail "the $restart restart has loaded the refused edit"
+done
 ! run_baton policy check "$work/own.lua" --config "$work/baton.xml" >/dev/null || fail "the check passes"
 run_baton reload --dry-run --force >/dev/null || fail "the dry run ignores --force"
 is_accepted "a forced reload" --force

@@ -20,20 +20,23 @@ fill_disk() {
     dd if=/dev/zero of="$work/state/ballast" bs=4k 2>/dev/null
 }
 
+has_whole_reserve() { [ "$(stat -c %s "$work/state/journal.db-reserve" 2>/dev/null)" = $((2 << 20)) ]; }
+take_free_space() { cat /dev/zero >>"$work/state/ballast" 2>/dev/null; }
+
 fresh_nodes
 mkdir -m 700 "$work/state"
 mount -t tmpfs -o size=4m,mode=700 tmpfs "$work/state" || fail "no tmpfs"
 mounted=$work/state
 start_daemon reserve.log
 wait_for 20 owner_is server01 || fail "server01 is not adopted, with reserved space"
-wait_for 20 test -s "$work/state/journal.db-reserve" || fail "no space is reserved"
+wait_for 20 has_whole_reserve || fail "no space is reserved"
 run_baton history --observations >/dev/null # writes the queued probe results
 fill_disk
 rm -f "$work/nodes/server01.ok"
 wait_for 20 owner_is server02 || fail "a full disk on the controller prevents a failover"
 wait_for 20 grep -q 'event=journal .*its file system is nearly full, only moves are still recorded' "$work/reserve.log" || fail "no warning is logged"
 rm "$work/state/ballast"
-wait_for 20 test -s "$work/state/journal.db-reserve" || fail "the space is not reserved again"
+wait_for 20 has_whole_reserve || fail "the space is not reserved again"
 kill "$daemon"
 gone() { ! kill -0 "$daemon" 2>/dev/null; }
 wait_for 20 gone || fail "the daemon does not end"
@@ -45,6 +48,21 @@ touch "$work/nodes/server01.ok"
 wait_for 20 run_baton failover files --to server01 --wait >/dev/null || fail "no failover after a start on a full disk"
 kill "$daemon"
 wait_for 20 gone || fail "the daemon does not end"
+
+# What has filled the disk takes all that batond frees, before and after each start. The last has a broken file too.
+for nodes in "server01 server02" "server02 server01"; do
+    read -r old new <<<"$nodes"
+    take_free_space
+    [ "$new" = server02 ] || echo '<' >>"$work/baton.xml"
+    touch "$work/nodes/$new.ok"
+    start_daemon "$new.log"
+    wait_for 20 owner_is "$old" || fail "batond does not start again on a full disk"
+    take_free_space
+    rm "$work/nodes/$old.ok"
+    wait_for 40 owner_is "$new" || fail "no failover to $new after a further start on a full disk"
+    kill "$daemon"
+    wait_for 20 gone || fail "the daemon does not end"
+done
 umount "$work/state"
 echo "with reserved space the failover succeeds"
 

@@ -109,6 +109,11 @@ before=$(fingerprint)
 check "systemctl reload" on systemctl reload batond
 check "a restart" on systemctl restart batond
 check "... the service was not interrupted" did_not_notice
+on mv /etc/baton/baton.xml /etc/baton/aside
+check "a restart without the configuration file" on systemctl restart batond
+check "... the service was not interrupted" did_not_notice
+check "... and there is a warning" on sh -c 'baton check | grep "WARNING.*last accepted configuration"'
+on mv /etc/baton/aside /etc/baton/baton.xml
 require "packages with a higher version are built" make_upgrade
 process=$(property batond MainPID)
 check "apt upgrades the packages" install_from /next

@@ -44,7 +44,7 @@ XML
     done
 }
 
-start() { # N: starts controller N
+start() { # N [TEXT]: starts controller N; TEXT is appended to its configuration
     cat >"$work/$1.xml" <<XML
 <baton>
   <state directory="$work/state$1"/><control socket="$work/$1.sock"/><api enabled="no"/>
@@ -53,7 +53,7 @@ start() { # N: starts controller N
     <etcd><endpoint url="http://127.0.0.1:2379"/></etcd>
   </controllers>
   $(cat "$work/groups")
-</baton>
+</baton>${2:-}
 XML
     chmod go-w "$work/$1.xml"
     "$build/core/programs/batond/batond" --config "$work/$1.xml" 2>>"$work/$1.log" &
@@ -187,6 +187,15 @@ kill -CONT "${controller[1]}"
 each_has_some_of_two() { all_are_watched_by 1 2 && has_some 1; }
 ok "control01 resumes: it gets its share again" each_has_some_of_two
 ok "each group is served once" all_served_once
+
+start 3 '<'
+ok "control03 returns with a broken file, and gets its share" has_some 3
+has_only_refusal() {
+    of 3 status --json | jq -e -n 'input | [.problems[].code, .controllers.problems[].code] == ["config-refused"]' >/dev/null
+}
+ok "it reports the file, and does not differ from the others" has_only_refusal
+kill "${controller[3]}"
+ok "control03 ends again" all_are_watched_by 1 2
 
 # Without etcd a controller has no groups, so check, status and the lease metric must report the problem.
 reports_lost_lease() {
