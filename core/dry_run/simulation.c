@@ -22,7 +22,10 @@ EMBED_TEXT(simulated_edit, BATON_SIMULATED_EDIT);
 
 static struct loader_options make_options(const struct simulation *simulation)
 {
+    const struct config *config = simulation->config;
+
     return (struct loader_options){.cache = simulation->cache,
+                                   .snapshot = config != NULL ? config->snapshot : NULL,
                                    .file = simulation->policy_file,
                                    .lua_directory = simulation->lua_directory};
 }
@@ -275,7 +278,7 @@ enum baton_err simulation_load_config(
     struct baton_error *error)
 {
     struct simulation *simulation = create_simulation(NULL);
-    enum baton_err err = config_load(config_file, &simulation->config, error);
+    enum baton_err err = config_load_offline(config_file, NULL, &simulation->config, error);
 
     err = err == BATON_OK ? select_group(simulation, group, error) : err;
     err = err == BATON_OK ? describe_group(simulation, error) : err;

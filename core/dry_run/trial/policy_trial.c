@@ -252,6 +252,42 @@ static void warn_needless_repair(const struct policy_trial_setup *setup, struct 
     }
 }
 
+static bool has_failover_condition(const struct policy_table *table)
+{
+    for (int i = 0; i < table->rules.n_transitions; i++) {
+        const struct group_transition *rules = &table->rules.transition[i];
+
+        if (rules->from == FSM_STANDBY && rules->on == FSM_PROMOTE && !rules->only_waits) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A hung service needs a port to probe, and a dead server needs a fence, so those count only if the
+ * base policy recovers. The trial makes up the results of the policy's own probes, so it can't say
+ * whether a condition on them would forbid a failover. */
+static void find_dead_row(const json_t *own, struct policy_trial *out)
+{
+    bool is_made_up = json_array_size(json_object_get(own, "probes")) > 0 &&
+                      has_failover_condition(policy_definition(out->policy));
+    const json_t *row;
+    size_t i;
+
+    json_array_foreach(out->failures, i, row)
+    {
+        const char *failure = json_text_at(row, "failure");
+        bool is_worse = json_object_get(row, "base") != NULL;
+        bool counts = strcmp(failure, "service dies") == 0 ||
+                      (strcmp(failure, "service hangs") == 0 && is_worse) ||
+                      (strcmp(failure, "server dies") == 0 && is_worse && !is_made_up);
+
+        if (counts && out->dead_row == NULL && json_is_null(json_object_get(row, "serves"))) {
+            out->dead_row = row;
+        }
+    }
+}
+
 static bool is_shipped(const struct simulation *simulation)
 {
     char *folder = config_shipped_path("policies");
@@ -287,6 +323,7 @@ static bool play_failures(
         warn_needless_repair(setup, out);
         note_unused(own, story, out);
     }
+    find_dead_row(own, out);
     json_decref(story);
     json_decref(own);
     return out->failures != NULL;
@@ -498,6 +535,29 @@ enum baton_err policy_trial_error(const struct policy_trial *trial, struct baton
     return baton_fail(
         error, BATON_INVALID, "%s:%d: simulation: %s", policy_file(policy),
         policy_definition_line(policy), trial->result.failure.text);
+}
+
+enum baton_err policy_trial_strict_error(
+    const struct policy_trial *trial, struct baton_error *error)
+{
+    const struct policy *policy = trial->policy;
+
+    if (trial->warnings > 0) {
+        return baton_fail(
+            error, BATON_REFUSED, "%s: %d warning%s, and --strict is given", policy_file(policy),
+            trial->warnings, trial->warnings == 1 ? "" : "s");
+    }
+    if (trial->dead_row == NULL) {
+        return BATON_OK;
+    }
+    return baton_fail(
+        error, BATON_REFUSED, "%s:%d: if the %s, the service stays down: %s%s", policy_file(policy),
+        policy_definition_line(policy), json_text_at(trial->dead_row, "failure"),
+        json_text_at(trial->dead_row, "brief"),
+        policy_definition(policy)->watches_service
+            ? ""
+            : ". Add a <unit> or a <require>, or name the policy that watches the service, as in "
+              "extends = \"postfix-floating-ip\"");
 }
 
 void policy_trial_summarize(const struct policy_trial *trial, char *text, size_t size)

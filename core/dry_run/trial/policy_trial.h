@@ -27,9 +27,10 @@ struct policy_trial {
     struct policy *policy; /* for inspection only (see lint.h); NULL if loading failed */
     int warnings;          /* number of lint, missing-hook and skipped-simulation warnings */
     int faults;
-    bool is_unwell;     /* the simulated group is not well even without a fault */
-    bool stays_down;    /* after a failure from which the base policy recovers */
-    bool has_lost_base; /* nothing watches a service, and a <set> has no effect */
+    bool is_unwell;         /* the simulated group is not well even without a fault */
+    bool stays_down;        /* after a failure from which the base policy recovers */
+    const json_t *dead_row; /* of `failures`: a dead service that the policy leaves down; or NULL */
+    bool has_lost_base;     /* nothing watches a service, and a <set> has no effect */
     bool explored;
     struct explore_result result; /* has a failure of any part; the rest only if `explored` */
 };
@@ -44,6 +45,10 @@ void policy_trial_fini(struct policy_trial *trial);
 
 /* Returns BATON_OK if the policy passed its trial, else BATON_INVALID and "file:line: why". */
 enum baton_err policy_trial_error(const struct policy_trial *trial, struct baton_error *error);
+
+/* Returns BATON_REFUSED if the policy has a warning, or leaves a dead service down. */
+enum baton_err policy_trial_strict_error(
+    const struct policy_trial *trial, struct baton_error *error);
 
 /* policy_trial_summarize writes a summary such as "412 runs in 2.1 s: all single faults …", of
  * at most POLICY_TRIAL_TEXT_MAX bytes. */

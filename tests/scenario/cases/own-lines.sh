@@ -42,8 +42,11 @@ fails 'return policy { only_if = function() return group.active_node.name == "se
 has 'batond starts: .*active_node is nil'
 [ "$(grep -c 'active_node is nil' output)" = 1 ] || fail "an error is printed once: $(cat output)"
 
-passes 'return policy { transitions = false }'
-has 'leaves the service down where the base policy does not'
+fails 'return policy { transitions = false }'
+has 'leaves the service down where the base policy does not' && has 'if the server dies, the service stays down'
+RESOURCES='' fails 'return policy { transitions = { failback = false } }'
+has 'if the service dies, the service stays down.*extends'
+RESOURCES="<unit name='db.service'/>" passes 'return policy { extends = "default" }'
 passes 'return policy { only_if = negate(within_hours { from = "08:00", to = "18:00" }) }'
 has 'at some times of day'
 

@@ -399,6 +399,9 @@ static const char *format_verdict(const struct policy_trial *trial, char *text, 
     if (trial->stays_down) {
         return "loads, but leaves the service down where the base policy does not";
     }
+    if (trial->dead_row != NULL) {
+        return "loads, but leaves a dead service down";
+    }
     if (trial->warnings == 0) {
         return "good";
     }
@@ -452,10 +455,8 @@ static int print_result(
             &error, BATON_TIMEOUT, "%s: the search was cut short; raise --time",
             policy_file(trial->policy));
     }
-    if (err == BATON_OK && args->strict && trial->warnings > 0) {
-        err = baton_fail(
-            &error, BATON_REFUSED, "%s: %d warning%s, and --strict is given",
-            policy_file(trial->policy), trial->warnings, trial->warnings == 1 ? "" : "s");
+    if (err == BATON_OK && args->strict) {
+        err = policy_trial_strict_error(trial, &error);
     }
     json_object_set(object, "warnings", checking->warnings);
     json_object_set(object, "notes", trial->notes);
@@ -515,7 +516,7 @@ static enum baton_err open_group(
     const struct args *args, struct simulation **simulation, struct baton_error *error)
 {
     struct config *config = NULL;
-    enum baton_err err = config_load(args->config, &config, error);
+    enum baton_err err = config_load_offline(args->config, NULL, &config, error);
     const struct config_group *group = err == BATON_OK ? find_policy_group(args, config) : NULL;
 
     if (err == BATON_OK) {
