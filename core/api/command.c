@@ -13,6 +13,7 @@ enum kind {
     FLAG,
     COUNT,
     WORDS,
+    OBJECT,
     TIME
 };
 
@@ -34,6 +35,9 @@ static const struct key {
     {"at", TEXT, offsetof(struct command, at)},
     {"format", TEXT, offsetof(struct command, format)},
     {"removes", TEXT, offsetof(struct command, removes)},
+    {"config", TEXT, offsetof(struct command, config)},
+    {"main", TEXT, offsetof(struct command, main)},
+    {"files", OBJECT, offsetof(struct command, files)},
     {"force", FLAG, offsetof(struct command, force)},
     {"wait", FLAG, offsetof(struct command, wait)},
     {"observations", FLAG, offsetof(struct command, observations)},
@@ -138,6 +142,8 @@ static bool parse_parameter(const struct key *key, json_t *value, bool in_query,
         for (size_t i = 0; i < json_array_size(value); i++) {
             good = good && json_is_string(json_array_get(value, i));
         }
+    } else if (kind == OBJECT && json_is_object(value)) {
+        *(json_t **)field = value;
     } else if (kind == COUNT && json_is_integer(typed) && json_integer_value(typed) >= 0) {
         *(int64_t *)field = json_integer_value(typed);
     } else {
@@ -153,7 +159,7 @@ enum baton_err command_parse(
 {
     static const char *const kinds[] = {
         "a string", "true or false", "a whole number, 0 or more",
-        "a list of strings, like [\"crash\",\"server01\"]"};
+        "a list of strings, like [\"crash\",\"server01\"]", "an object"};
     const char *name;
     json_t *value;
 

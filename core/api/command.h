@@ -7,10 +7,11 @@
 /* Parameters from the path, query string or body of an API request. Missing ones are NULL or 0. */
 struct command {
     const char *group, *to, *node, *reason, *by, *name, *role;
-    const char *kind, *probe, *search, *at, *format, *removes;
+    const char *kind, *probe, *search, *at, *format, *removes, *config, *main;
     const char *body, *content_type; /* for a handler that parses the body itself */
     bool force, wait, observations, cancel, end, fence, observe, dry_run, all, html;
     json_t *events; /* a list of strings */
+    json_t *files;  /* an object */
     int64_t since_ms, until_ms, after, limit, expires_ms, seed, id;
     int64_t epoch; /* the epoch that the caller expects the group to have; -1 if not given */
 };
@@ -31,7 +32,7 @@ command_fn actions_failover, actions_failback, actions_drill, actions_pause, act
 command_fn actions_maintenance, actions_announce, actions_reload, actions_preflight;
 command_fn actions_test_message;
 command_fn actions_stop, actions_start, actions_restart, actions_retry_hook;
-command_fn control_simulate;
+command_fn control_simulate, control_validate;
 command_fn control_receive_alerts; /* parses the request body itself; see alert_read.h */
 command_fn control_token_add, control_token_remove, control_token_list;
 

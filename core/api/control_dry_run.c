@@ -3,6 +3,11 @@
 #include "api/command.h"
 #include "api/status/collect.h"
 #include "base/text.h"
+#include "config/config.h"
+#include "config/snapshot.h"
+
+#include <stdlib.h>
+#include <string.h>
 
 static void on_dry_run_done(void *arg, json_t *report, const struct baton_error *failed)
 {
@@ -32,6 +37,41 @@ void control_dry_run_reload(struct control_client *client, bool force)
         client, "",
         (struct control_dry_run){
             .events = json_pack("[s]", "reload"), .is_command = true, .force = force});
+}
+
+static bool uses_config(const struct control_setup *setup, const char *file)
+{
+    char *own = snapshot_normalize_path(setup->get_config(setup->reload_arg)->file);
+    char *other = snapshot_normalize_path(file);
+    bool is_same = strcmp(own, other) == 0;
+
+    free(own);
+    free(other);
+    return is_same;
+}
+
+void control_validate(struct control_client *client, const struct command *command)
+{
+    json_t *files;
+
+    if (command->config != NULL && !uses_config(&client->control->setup, command->config)) {
+        control_send_error(client, BATON_ELSEWHERE, "batond uses another configuration file");
+        return;
+    }
+    files = snapshot_decode(command->files);
+    if (files == NULL || (command->main != NULL && json_object_get(files, command->main) == NULL)) {
+        json_decref(files);
+        control_send_error(
+            client, BATON_INVALID, "\"files\" must have the base64 of each file, and of \"main\"");
+        return;
+    }
+    start_dry_run(
+        client, "",
+        (struct control_dry_run){.events = json_pack("[s]", "reload"),
+                                 .candidate =
+                                     json_pack("{s:o,s:s*}", "files", files, "main", command->main),
+                                 .is_command = true,
+                                 .force = command->force});
 }
 
 /* Returns a command in the words of `baton simulate`. */

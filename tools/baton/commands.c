@@ -40,9 +40,15 @@ const struct command commands[] = {
      "  baton remove mail\n"},
     {"reload", "", 0, 0, command_reload,
      "reload configuration and policies, unless they have errors",
-     "Baton refuses the reload if your edit makes a kind of failure undetectable.\n"
-     "It lists the changes that take effect only at the next move or restart.\n",
+     "Refuses an edit that makes a kind of failure undetectable. Lists the changes\n"
+     "that wait for the next move or restart.\n",
      "  baton reload --dry-run\n  baton reload\n"},
+    {"validate", "[FILE [--as PATH]]", 0, 1, command_validate,
+     "check files before you install them",
+     "Needs no keys, secrets or batond. For root, a running batond adds what a\n"
+     "reload would change or refuse.\n",
+     "  baton validate baton.xml --strict\n"
+     "  baton validate /tmp/new --as /etc/baton/mail.lua\n"},
     {"preflight", "[GROUP]", 0, 1, command_preflight,
      "check on every server that a failover would work",
      "Needs no batond. Changes nothing, except that it writes a file to the share\n"
@@ -157,7 +163,7 @@ const struct command commands[] = {
      "  baton explore /etc/baton/baton.xml\n"
      "  baton explore mail.lua --faults 0 --seeds 5000 --jobs 8\n"},
     {"policy check", "FILE", 1, 1, command_policy_check,
-     "load a policy, warn of mistakes, and simulate failures", "Needs no batond.\n",
+     "load a policy, warn of mistakes, and simulate failures", "Needs no batond or keys.\n",
      "  baton policy check mail.lua\n"
      "  baton policy check postfix-floating-ip.lua --set standby=cold\n"
      "  baton policy check mail.lua --config /etc/baton/baton.xml\n"},

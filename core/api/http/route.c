@@ -67,6 +67,8 @@ static const struct route {
     {POST, "/v1/reload", OPERATOR, actions_reload, "reason by dry_run force removes"},
     /* The response has the commands of the resources, which an observer may not read. */
     {POST, "/v1/simulate", OPERATOR, control_simulate, "group events all html seed"},
+    /* The files make batond run ssh with their options, and name files that it reads. */
+    {POST, "/v1/validate", LOCAL, control_validate, "files main config force"},
     {POST, "/v1/test-message", LOCAL, actions_test_message, ""},
     {GET, "/v1/tokens", LOCAL, control_token_list, ""},
     {POST, "/v1/tokens", LOCAL, control_token_add, "name role expires_ms"},
@@ -299,7 +301,8 @@ static bool is_forwardable(const struct route *route)
 
 static bool has_effect(const struct route *route, const struct command *command)
 {
-    return route->method == POST && !command->dry_run && route->run != control_simulate;
+    return route->method == POST && !command->dry_run && route->run != control_simulate &&
+           route->run != control_validate;
 }
 
 static bool lacks_reason(const struct routing *routing, const struct command *command)

@@ -38,7 +38,7 @@ struct args {
     bool verbose, help, why, details, list_servers;
     const char *to, *reason, *since, *until, *journal, *format, *config, *lua, *group;
     const char *junit, *html, *out, *script, *nlb, *role, *expires;
-    const char *node, *kind, *search, *probe, *at;
+    const char *node, *kind, *search, *probe, *at, *as;
     int64_t limit; /* --limit; 0 if the option was not given */
     int64_t seed, faults, depth, seeds, jobs, time_ms;
     const char *servers, *user, *host_keys, *password_file, *address, *share;
@@ -80,6 +80,7 @@ int command_version(const struct args *args);
 int command_reload(const struct args *args);
 int command_history(const struct args *args);
 int command_fsm(const struct args *args);
+int command_validate(const struct args *args);
 int command_policy_check(const struct args *args);
 int command_simulate(const struct args *args);
 int command_explore(const struct args *args);
@@ -141,6 +142,8 @@ void simulate_print_failure(const char *label, const json_t *row);
 int what_if_simulate(const struct args *args, const char *file, char **words, int count);
 int what_if_command(const struct args *args, json_t *request);
 int what_if_reload(const struct args *args, json_t *request);
+/* Prints what a reload would change in one group. */
+void what_if_print_group(const struct args *args, const json_t *group);
 
 /* For each node with an edited address at which its host key is the same, adds that address to its
  * known_hosts, which batond can't write. After an error, batond's reload says what is missing. */

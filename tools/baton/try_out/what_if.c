@@ -86,7 +86,7 @@ static void print_parts(const json_t *parts)
     putchar('\n');
 }
 
-static void print_reloaded_group(const struct args *args, const json_t *group)
+void what_if_print_group(const struct args *args, const json_t *group)
 {
     const json_t *failures = json_object_get(group, "failures"), *row;
     size_t i;
@@ -124,7 +124,7 @@ static void print_reload(const struct args *args, const json_t *answer)
     }
     json_array_foreach(json_object_get(answer, "groups"), i, item)
     {
-        print_reloaded_group(args, item);
+        what_if_print_group(args, item);
     }
     if (json_object_get(answer, "refusal") != NULL) {
         printf("A reload would be refused: %s\n", json_text_at(answer, "refusal"));
