@@ -105,7 +105,7 @@ static bool describe_running_move(const struct group *group, char *text, size_t 
             group_node_name(group, group->move.target));
         return true;
     }
-    if (group->wanted == GROUP_WANT_PAUSED && group->now_ms < group->pause_at_ms) {
+    if (group_is_pause_pending(group)) {
         snprintf(text, size, "the last phase of a service move");
         return true;
     }

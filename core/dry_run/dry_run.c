@@ -300,9 +300,8 @@ static void add_caveats(const struct dry_run *dry_run, const struct play *play)
         if (item->outcome == GROUP_FAIL && !readiness_is_builtin(item) &&
             json_object_get(play->notes, "warning") == NULL) {
             snprintf(
-                text, sizeof text,
-                "a real move may fail, because the check \"%s\" does; see baton preflight",
-                item->title);
+                text, sizeof text, "a real move may fail: %.300s (check %s); see baton preflight",
+                item->detail, item->name);
             json_object_set_new(play->notes, "warning", text_to_json(text));
         }
     }

@@ -105,11 +105,14 @@ static void read_messages(struct reporter *r, struct world *world)
     json_array_foreach(messages, i, message)
     {
         const char *subject = json_text_at(message, "subject");
-        bool ends_outage = strstr(subject, "a failure") != NULL || strstr(subject, "slow") != NULL;
+        bool says_up = strstr(subject, " up: ") != NULL;
+        bool ends_outage = strstr(subject, "resolved: a failure") != NULL ||
+                           strstr(subject, "resolved: slow") != NULL ||
+                           strstr(subject, " after ") != NULL;
 
         if (strcmp(json_text_at(message, "phase"), "planned") != 0) {
             r->report.messages++;
-            r->report.resolved |= ends_outage && strstr(subject, ": resolved") != NULL;
+            r->report.resolved |= ends_outage && says_up;
         }
     }
     json_decref(messages);

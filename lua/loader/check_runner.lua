@@ -72,15 +72,18 @@ function check_runner.run(list, c, node)
         end
     end
     advice = advice and advice_text.format(advice)
+    if result == false and not text then -- A title says what should be true.
+        text = c.title and ('"%s" is not true'):format(c.title) or ("the check %s fails"):format(c.name)
+    end
     if result == true then
         standing.set("failures", c.name, node, nil)
         data_findings.set_checked(store, c.name, node, nil)
         return true, text, advice
     elseif result == false then
-        keep_failure(c, node, text or c.title or c.name, advice or c.advice)
+        keep_failure(c, node, text, advice or c.advice)
     end
     if is_local then
-        data_findings.set_checked(store, c.name, node, text or c.title or c.name)
+        data_findings.set_checked(store, c.name, node, text)
     end
     return result, text, advice or c.advice
 end

@@ -19,7 +19,7 @@ static char *format_subject(const json_t *problem, bool has_ended)
     if (member_equals(problem, "code", "not-guarded")) {
         return text_format_alloc(
             has_ended ? "%s: resolved: the set-up is finished; no action needed"
-                      : "%s is unguarded: its set-up is unfinished; check today",
+                      : "%s has no failover yet: its set-up is unfinished; check today",
             name);
     }
     if (is_refused || member_equals(problem, "code", DAEMON_NEWS_EDITED)) {

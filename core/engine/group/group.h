@@ -234,6 +234,9 @@ int group_step_max_attempts(const struct group *group, enum group_step_kind kind
 
 bool group_is_busy(const struct group *group);
 
+/* Returns true while a pause waits for the end of a move or repair. */
+bool group_is_pause_pending(const struct group *group);
+
 bool group_move_changes_owner(enum group_move_kind kind);
 
 bool group_awaits_journal(const struct group *group);

@@ -76,6 +76,24 @@ static bool may_write_data(const struct group *g, const struct group_node *node)
     return false;
 }
 
+static bool is_postgres(const char *name)
+{
+    return strcasestr(name, "postgres") != NULL || strcasestr(name, "pgsql") != NULL;
+}
+
+static bool has_postgres(const struct group *g)
+{
+    bool is_found = is_postgres(g->name);
+
+    for (int i = 0; i < g->rules.n_resources; i++) {
+        is_found |= is_postgres(g->rules.resource[i].name);
+    }
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        is_found |= is_postgres(g->rules.probe[i].name);
+    }
+    return is_found;
+}
+
 /* Notes the servers in the group's entry, if several of them run the service now. */
 static void note_writers(struct topic *topic, const struct group *g)
 {
@@ -98,6 +116,7 @@ static void note_writers(struct topic *topic, const struct group *g)
         topic->is_worse = true;
         memcpy(entry->writers, names, sizeof names);
         entry->has_share = has_share;
+        entry->has_postgres = has_postgres(g);
     }
 }
 
@@ -328,6 +347,10 @@ void topic_add_record(
     if (is_notice && record->notice == GROUP_NOTICE_UNEXPECTED) {
         note_writers(topic, g);
     }
+    if (is_notice &&
+        (record->notice == GROUP_NOTICE_CANCELLED || record->notice == GROUP_NOTICE_FAILED)) {
+        entry->is_cancelled = record->notice == GROUP_NOTICE_CANCELLED;
+    }
     if (is_action(record)) {
         topic->active_ms = g->wall_ms;
         add_action(entry, controller_format_record(g, record, text), g->wall_ms);
@@ -447,7 +470,8 @@ static int64_t get_hold_ms(const struct group *g, bool is_blind)
 static bool awaits_person(
     const struct topic *topic, const struct group *g, const struct recent *recent)
 {
-    return (is_deliberate(g, recent) || topic->sent_urgency > 0) && !is_worked_on(g);
+    return (is_deliberate(g, recent) || topic->sent_urgency > 0) && !is_worked_on(g) &&
+           !group_is_pause_pending(g);
 }
 
 void failure_update(
@@ -486,7 +510,13 @@ void failure_update(
     if (has_trouble || !is_over || is_worked_on(g)) {
         topic->active_ms = wall_ms;
     }
-    entry->is_stalled = has_trouble && awaits_person(topic, g, recent);
+
+    bool is_stalled = has_trouble && awaits_person(topic, g, recent);
+
+    /* The last message may have advised to wait for the repair that the pause has ended. */
+    topic->is_worse |= is_stalled && !entry->is_stalled && entry->is_down &&
+                       g->wanted == GROUP_WANT_PAUSED && topic->sent_urgency == 0;
+    entry->is_stalled = is_stalled;
     entry->is_blind = is_blind;
     if (get_age_ms(topic->began_ms, wall_ms) < get_hold_ms(g, is_blind)) {
         topic->opened_ms = wall_ms;

@@ -14,6 +14,10 @@
 #define TOPIC_STALE_MS 5500  /* a status of this age has missed its regular update */
 #define TOPIC_TEXT_MAX 1024
 
+/* States of a service, besides "up", "stopped", "DOWN" and "may be DOWN". */
+#define TOPIC_UNKNOWN "in an unknown state"
+#define TOPIC_REMOVED "no longer monitored"
+
 enum topic_kind {
     TOPIC_FAILURE,
     TOPIC_RISK,
@@ -56,6 +60,8 @@ struct entry {
     bool is_blind;                /* see failure_update */
     char writers[GROUP_TEXT_MAX]; /* the servers that have run the service at once */
     bool has_share;               /* they have written to a share */
+    bool has_postgres;            /* and that service is PostgreSQL */
+    bool is_cancelled;            /* the last move has ended before the active node changed */
     struct sighting now;
     struct entry *next;
 };
@@ -163,5 +169,7 @@ json_t *message_describe(const struct topic *topic, const char *phase, int64_t w
 
 /* Returns a new string: the groups, their state, the topic, and whether to act. */
 char *subject_format(const struct topic *topic, const char *phase);
+/* Returns true if the group's service is down, and Baton is working on it and needs nobody. */
+bool subject_advises_waiting(const struct topic *topic, const struct entry *entry);
 /* Shortens the longest names in the subject until it fits. Returns false if that is not enough. */
 bool subject_shorten(char *subject);

@@ -46,11 +46,14 @@ static void add_data_warning(struct text_buffer *out, const struct entry *entry)
         out,
         "  Data: The service has run on several servers at once (%s). %s may be damaged.\n"
         "    Read the service's log on those servers, run its consistency check, and keep your "
-        "last backup.\n"
-        "    With PostgreSQL, run CHECKPOINT on the active node at once, or it may not start "
-        "again.\n"
-        "    See \"The service runs twice\" in baton-failures(7).\n",
+        "last backup.\n",
         entry->writers, entry->has_share ? "The data" : "If they share a disk or files, the data");
+    if (entry->has_postgres) {
+        text_append(
+            out, "    Run CHECKPOINT in PostgreSQL on the active node at once, or it may not start "
+                 "again.\n");
+    }
+    text_append(out, "    See \"The service runs twice\" in baton-failures(7).\n");
 }
 
 static const char *format_outage(const struct entry *entry, char *text, size_t size)
@@ -65,24 +68,35 @@ static const char *format_outage(const struct entry *entry, char *text, size_t s
 }
 
 static void add_group(
-    struct text_buffer *out, const struct entry *entry, bool is_risk, const char *phase)
+    struct text_buffer *out, const struct topic *topic, const struct entry *entry,
+    const char *phase)
 {
+    bool is_risk = topic->kind == TOPIC_RISK;
+    bool is_reminder = topic->kind == TOPIC_PLANNED && strcmp(entry->work, "reminder") == 0;
     bool is_end = strcmp(phase, "end") == 0 && !is_risk;
     const char *headline = entry->now.headline != NULL ? entry->now.headline : "";
     size_t count = json_array_size(entry->actions);
     char span[64];
 
     text_append(out, "%s\n", headline);
+    if (topic->kind == TOPIC_FAILURE && subject_advises_waiting(topic, entry)) {
+        text_append(
+            out, "  Nothing to do yet. You get another message when it is up, or needs you.\n");
+    }
+    if (topic->kind == TOPIC_FAILURE && strcmp(entry->work, "drill") == 0) {
+        text_append(out, "  This happened in a drill, which is a planned test of the failover.\n");
+    }
     if (entry->writers[0] != '\0') {
         add_data_warning(out, entry);
     }
-    if (!add_problems(out, entry, headline) || is_end) {
+    /* The problem of a maintenance says all that its reminder would. */
+    if ((!add_problems(out, entry, headline) && !is_reminder) || is_end) {
         bool has_ended = is_risk && strcmp(phase, "end") == 0;
 
         text_append(out, "  %s: %s\n", has_ended ? "No longer true" : "Cause", entry->cause);
     }
     if (is_end || count > 0) {
-        text_append(out, "  Actions:%s\n", count == 0 ? " none by Baton" : "");
+        text_append(out, "  Done so far:%s\n", count == 0 ? " nothing by Baton" : "");
     }
     for (size_t i = 0; i < count; i++) {
         text_append(out, "    %s\n", json_string_value(json_array_get(entry->actions, i)));
@@ -130,7 +144,7 @@ json_t *message_describe(const struct topic *topic, const char *phase, int64_t w
         began_ms = entry->down_ms != 0 && entry->down_ms < began_ms ? entry->down_ms : began_ms;
         names_append(names, sizeof names, entry->group);
         if (body.len < BODY_MAX) {
-            add_group(&body, entry, topic->kind == TOPIC_RISK, phase);
+            add_group(&body, topic, entry, phase);
         } else {
             omitted++;
         }

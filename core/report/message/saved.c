@@ -50,6 +50,8 @@ static const struct field entry_fields[] = {
     FIELD(entry, "blind", FLAG, is_blind),
     FIELD(entry, "writers", TEXT, writers),
     FIELD(entry, "has_share", FLAG, has_share),
+    FIELD(entry, "has_postgres", FLAG, has_postgres),
+    FIELD(entry, "cancelled", FLAG, is_cancelled),
     FIELD(entry, "work", TEXT, work),
     FIELD(entry, "planned", FLAG, is_planned),
     FIELD(entry, "verdict", TEXT, verdict),

@@ -19,19 +19,28 @@ struct subject {
 
 /* The warnings that are not about a failover. */
 static const struct {
-    const char *code, *words;
+    const char *name, *words; /* `name` is the problem's code */
     bool names_server;
 } warning_words[] = {
-    {"hook-failed", "a failed hook", true},
+    {"hook-failed", "a hook script has failed", true},
     {"full", "clients are turned away", true},
     {"unavailable", "clients are turned away", true},
     {"probe-failed", "a probe fails", true},
+    {"probe-warning", "a probe warns", false},
+    {"clock", "the clock is wrong", true},
+    {"local-data", "it can't fail over: its data is not shared", false},
     {"mail-blocked", "queued mail is stuck", true},
     {"mail-stranded", "queued mail waits", true},
     {"certificate", "a certificate needs attention", false},
-    {"change-pending", "an edit is still pending", false},
-    {"on-controller", "it runs on the controller", false},
+    {"change-pending", "a configuration change is not applied yet", false},
+    {"on-controller", "it runs on Baton's own machine", false},
 };
+
+static int find_words(const char *code)
+{
+    return names_find(
+        NAMES_OF(warning_words, sizeof warning_words / sizeof warning_words[0]), code);
+}
 
 static int rank_state(const struct entry *entry)
 {
@@ -136,23 +145,6 @@ static const struct entry *find_failed_work(const struct topic *topic)
     return entry;
 }
 
-/* What ends while a group is stopped or removed is "closed", and not "resolved". */
-static const char *choose_end(const struct topic *topic)
-{
-    const struct entry *entry;
-
-    EACH(entry, topic->entries)
-    {
-        if (!entry->now.is_served) {
-            return "closed: ";
-        }
-    }
-    if (topic->is_unrepaired || has_problem(topic, "hook-failed")) {
-        return "resolved in part: ";
-    }
-    return "resolved: ";
-}
-
 static void add_server(struct subject *subject, const struct topic *topic, const char *link)
 {
     if (topic->server[0] != '\0' && subject->omission == OMIT_NOTHING) {
@@ -166,52 +158,64 @@ static void add_planned(struct subject *subject, const struct topic *topic)
 
     if (failed != NULL) {
         text_append(
-            &subject->out, "%s FAILED", failed->work[0] != '\0' ? failed->work : "the work");
+            &subject->out, "%s %s", failed->work[0] != '\0' ? failed->work : "the work",
+            failed->is_cancelled ? "was cancelled" : "FAILED");
     } else if (strcmp(first->work, "reminder") == 0) {
-        text_append(&subject->out, "a maintenance may be forgotten");
+        text_append(&subject->out, "a server is still in maintenance");
     } else {
         text_append(
             &subject->out, "planned work%s%s", first->work[0] != '\0' ? ": " : "", first->work);
         text_append(&subject->out, "%s%s", first->verdict[0] != '\0' ? " " : "", first->verdict);
+        text_append(
+            &subject->out, "%s", has_problem(topic, "hook-failed") ? ", but a hook failed" : "");
     }
 }
 
 /* Of several warnings about a server, one that clients feel names the message. */
-static void add_risk(struct subject *subject, const struct topic *topic, bool has_ended)
+static void add_risk(struct subject *subject, const struct topic *topic)
 {
     const json_t *refusal = find_refusal(topic);
     bool is_felt = refusal != NULL &&
                    (topic->server[0] == '\0' || member_equals(refusal, "subject", topic->server));
     const char *code = is_felt ? get_string(refusal, "code") : topic->code;
+    int row = find_words(code);
 
-    for (size_t i = 0; i < sizeof warning_words / sizeof warning_words[0]; i++) {
-        if (strcmp(code, warning_words[i].code) != 0) {
-            continue;
+    /* A probe's warning that clients feel is more than a warning. */
+    if (row >= 0 && !(is_felt && strcmp(code, "probe-warning") == 0)) {
+        text_append(&subject->out, "%s", warning_words[row].words);
+        if (warning_words[row].names_server) {
+            add_server(subject, topic, "on");
         }
-        text_append(&subject->out, "%s", has_ended ? "the warning" : warning_words[i].words);
-        if (warning_words[i].names_server) {
-            add_server(subject, topic, has_ended ? "about" : "on");
-        }
-        return;
-    }
-    if (is_felt) {
+    } else if (is_felt) {
         text_append(&subject->out, "some clients may fail");
         add_server(subject, topic, "on");
-        return;
+    } else {
+        text_append(&subject->out, "a failover is at risk");
+        add_server(subject, topic, "because of");
     }
-    text_append(&subject->out, "%s", has_ended ? "the warning" : "a failover is at risk");
-    add_server(subject, topic, has_ended ? "about" : "because of");
+}
+
+static void add_risk_server(struct subject *subject, const struct topic *topic)
+{
+    int row = find_words(topic->code);
+
+    if (row < 0 || warning_words[row].names_server) {
+        add_server(subject, topic, "about");
+    }
+}
+
+static bool is_failed_drill(const struct entry *entry)
+{
+    return strcmp(entry->work, "drill") == 0 && strcmp(entry->verdict, "failed") == 0;
 }
 
 static void add_failure(
-    struct subject *subject, const struct topic *topic, const struct entry *worst, bool is_end)
+    struct subject *subject, const struct topic *topic, const struct entry *worst)
 {
     if (!worst->is_planned) {
-        bool has_recovered = worst->now.is_served && !has_critical_problem(worst) && !is_end;
-
-        if (strcmp(worst->work, "drill") == 0 && strcmp(worst->verdict, "failed") == 0) {
+        if (is_failed_drill(worst)) {
             text_append(&subject->out, "drill FAILED: ");
-        } else if (has_recovered) {
+        } else if (worst->now.is_served && !has_critical_problem(worst)) {
             text_append(&subject->out, "recovered from ");
         }
         text_append(&subject->out, "a failure");
@@ -219,39 +223,101 @@ static void add_failure(
     } else if (find_failed_work(topic) != NULL) {
         add_planned(subject, topic);
     } else {
-        text_append(&subject->out, "%s", is_end ? "slow planned work" : "planned work takes long");
+        text_append(&subject->out, "planned work takes long");
     }
+}
+
+/* Only what has left nothing to repair, with the service up, is "resolved". */
+static void add_failure_end(
+    struct subject *subject, const struct topic *topic, const struct entry *worst)
+{
+    const char *what = worst->is_planned ? "slow planned work" : "a failure";
+    bool names_server = topic->server[0] != '\0' && subject->omission == OMIT_NOTHING;
+
+    if (worst->is_planned && find_failed_work(topic) != NULL) {
+        add_planned(subject, topic);
+    } else if (strcmp(worst->now.state, "stopped") == 0) {
+        text_append(&subject->out, "on purpose, after %s", what);
+    } else if (!worst->now.is_served) {
+        text_append(&subject->out, "removed after %s", what);
+    } else if (topic->is_unrepaired) {
+        text_append(
+            &subject->out, "%s still needs repair after %s",
+            names_server ? topic->server : "a server", is_failed_drill(worst) ? "a drill" : what);
+    } else if (has_problem(topic, "hook-failed")) {
+        text_append(&subject->out, "a hook still fails after %s", what);
+    } else {
+        text_append(&subject->out, "resolved: %s", what);
+        if (!worst->is_planned) {
+            add_server(subject, topic, "on");
+        }
+    }
+}
+
+/* `is_end` is false if other warnings about the server remain. */
+static void add_risk_end(
+    struct subject *subject, const struct topic *topic, const struct entry *worst, bool is_end)
+{
+    bool is_resolved = is_end && worst->now.is_served;
+
+    if (strcmp(worst->now.state, TOPIC_REMOVED) == 0) {
+        text_append(&subject->out, "removed during the warning");
+        add_risk_server(subject, topic);
+        return;
+    }
+    text_append(&subject->out, "%s", is_resolved ? "resolved: " : "");
+    text_append(&subject->out, "%s", is_end ? "the warning" : "one of the warnings");
+    add_risk_server(subject, topic);
+    text_append(&subject->out, "%s", is_resolved ? "" : " is over");
+}
+
+static bool is_down(const struct entry *entry)
+{
+    return strstr(entry->now.state, "DOWN") != NULL;
+}
+
+bool subject_advises_waiting(const struct topic *topic, const struct entry *entry)
+{
+    return is_down(entry) && entry->now.is_busy && topic->urgency == 0 && entry->writers[0] == '\0';
 }
 
 static const char *choose_action(const struct topic *topic, const struct entry *worst, bool is_end)
 {
     bool is_warning = topic->kind == TOPIC_RISK && !is_end;
 
-    if (strstr(worst->now.state, "DOWN") != NULL) {
-        return worst->now.is_busy ? "Baton is acting" : "check now";
+    if (subject_advises_waiting(topic, worst)) {
+        return worst->is_planned ? "wait, it is still under way" : "wait, repair is under way";
     }
-    if (strcmp(worst->now.state, "unchecked") == 0 || find_refusal(topic) != NULL ||
-        has_problem(topic, "mail-blocked")) {
+    if (is_down(worst) || strcmp(worst->now.state, TOPIC_UNKNOWN) == 0 ||
+        find_refusal(topic) != NULL || has_problem(topic, "mail-blocked")) {
         return "check now";
     }
     if (is_warning || has_problem(topic, NULL) || find_failed_work(topic) != NULL ||
-        strcmp(worst->work, "reminder") == 0 || strcmp(worst->now.state, "unguarded") == 0) {
+        strcmp(worst->work, "reminder") == 0 || strcmp(worst->now.state, TOPIC_REMOVED) == 0) {
         return "check today";
     }
     return "no action needed";
+}
+
+/* Baton does nothing about an outage in a pause. */
+static bool is_left_down(const struct entry *entry)
+{
+    return is_down(entry) && !entry->now.is_busy &&
+           topic_find_problem(entry->now.problems, "paused", NULL) != NULL;
 }
 
 static void write_subject(struct subject *subject, const struct topic *topic, const char *phase)
 {
     const struct entry *worst = add_state(subject, topic);
     bool is_end = strcmp(phase, "end") == 0, is_update = strcmp(phase, "update") == 0;
-    bool needs_person = topic->urgency > 0 && !is_end;
+    bool is_alarm = !is_end && !is_update && topic->kind != TOPIC_PLANNED;
+    bool needs_person = is_alarm && (topic->urgency > 0 || is_left_down(worst));
     bool has_recovered = topic->kind == TOPIC_FAILURE && worst->now.is_served && !needs_person;
     const json_t *refusal = find_refusal(topic);
 
     /* Only a person can tell whether the data has survived a second instance. */
     if (find_writers(topic) != NULL) {
-        text_append(&subject->out, "ACTION NEEDED: check the data after a failure");
+        text_append(&subject->out, "ACTION NEEDED: check the data; it ran on two servers");
         return;
     }
     /* Nothing is "resolved" or "recovered" while clients are refused. */
@@ -263,20 +329,22 @@ static void write_subject(struct subject *subject, const struct topic *topic, co
         text_append(&subject->out, "; check now");
         return;
     }
-    if (is_end || is_update) {
-        text_append(&subject->out, "%s", is_end ? choose_end(topic) : "resolved in part: ");
-    } else if (needs_person) {
-        text_append(&subject->out, "ACTION NEEDED: ");
-    }
+    text_append(&subject->out, "%s", needs_person ? "ACTION NEEDED: " : "");
     if (topic->kind == TOPIC_PLANNED) {
         add_planned(subject, topic);
+    } else if (topic->kind == TOPIC_RISK && is_alarm) {
+        add_risk(subject, topic);
     } else if (topic->kind == TOPIC_RISK) {
-        add_risk(subject, topic, is_end || is_update);
+        add_risk_end(subject, topic, worst, is_end);
+    } else if (is_alarm) {
+        add_failure(subject, topic, worst);
     } else {
-        add_failure(subject, topic, worst, is_end);
+        add_failure_end(subject, topic, worst);
     }
     if (!needs_person) {
         text_append(&subject->out, "; %s", choose_action(topic, worst, is_end));
+    } else if (topic->kind == TOPIC_FAILURE && is_left_down(worst)) {
+        text_append(&subject->out, "; Baton is paused");
     }
 }
 

@@ -20,7 +20,7 @@ struct entry *topic_add_entry(struct topic *topic, const char *group)
 
     text_copy(entry->group, sizeof entry->group, group);
     entry->actions = json_array();
-    entry->now.state = "unchecked";
+    entry->now.state = TOPIC_UNKNOWN;
     LL_APPEND(topic->entries, entry);
     return entry;
 }
@@ -155,7 +155,7 @@ const char *topic_find_side_repair(const struct group *g)
 static const char *describe_state(const json_t *status)
 {
     if (status == NULL) {
-        return "unguarded";
+        return TOPIC_REMOVED;
     }
     if (member_is_true(status, "stopped")) {
         return "stopped";
@@ -174,7 +174,8 @@ static void note_status(
     entry->now.problems = json_incref(json_object_get(status, "problems"));
     entry->now.is_served = member_equals(status, "serves", "yes");
     entry->now.state = describe_state(status);
-    entry->now.is_busy = member_is_true(json_object_get(status, "headline"), "busy");
+    entry->now.is_busy = member_is_true(json_object_get(status, "headline"), "busy") ||
+                         member_is_true(status, "pause_pending");
     entry->now.wall_ms = wall_ms;
     memory_replace_string(&entry->now.headline, headline);
 }
@@ -227,7 +228,9 @@ void topic_remove_group(struct topics *open, const char *group)
     char headline[GROUP_TEXT_MAX];
     struct topic *topic;
 
-    snprintf(headline, sizeof headline, "This batond no longer guards %s.", group);
+    snprintf(
+        headline, sizeof headline,
+        "This batond no longer monitors %s, and will not restart it or fail it over.", group);
     EACH(topic, open->first)
     {
         if (topic_get_entry(topic, group) != NULL) {

@@ -34,7 +34,9 @@ void problem_find_load(const json_t *group, json_t *problems)
     if (full != NULL) {
         problem.code = "full";
         APPEND(
-            problem.cause, "The service is full: on %s, %s. Baton interrupts nothing.",
+            problem.cause,
+            "The service is full: on %s, %s. Baton does not restart it, as that would end those "
+            "sessions.",
             problem.subject, get_string(full, "detail"));
         APPEND(
             problem.advice,
@@ -45,7 +47,7 @@ void problem_find_load(const json_t *group, json_t *problems)
         problem.code = "unavailable";
         APPEND(
             problem.cause,
-            "The service on %s says that it is unavailable: %s. Baton interrupts nothing.",
+            "The service on %s says that it is unavailable: %s. Baton does not restart it.",
             problem.subject, get_string(unavailable, "detail"));
         APPEND(problem.advice, "If that is not intended: baton restart %s", name);
     } else {

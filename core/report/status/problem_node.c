@@ -118,7 +118,8 @@ void problem_describe_node(const json_t *group, const json_t *node, struct probl
     } else if (lacks_status && count > 0 && !member_is_true(node, "answers")) {
         APPEND(problem->cause, "%s does not answer.", name);
     } else if (lacks_status && member_equals(node, "status_why", "fenced")) {
-        APPEND(problem->cause, "%s has been fenced, and is not back yet.", name);
+        APPEND(
+            problem->cause, "%s was switched off or isolated (fenced), and is not back yet.", name);
     } else if (problem_has_status_error(node) || is_degraded_by_status) {
         APPEND(
             problem->cause, "Baton has no status of %s: %s.", name, get_string(node, "status_why"));
@@ -315,6 +316,10 @@ static void describe_impaired(const json_t *group, const json_t *node, struct pr
     } else if (member_equals(node, "healthy", "no") || problem_has_status_error(node)) {
         APPEND(
             problem->advice, "Repair %s: until then it can't take over.", get_string(node, "name"));
+    } else if (member_equals(node, "status_why", "fenced")) {
+        APPEND(
+            problem->advice, "Bring %s back: until then it can't take over.",
+            get_string(node, "name"));
     }
 }
 

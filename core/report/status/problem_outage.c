@@ -132,7 +132,10 @@ static void describe_unconfirmed_stop(
     } else if (member_is_true(node, "answers")) {
         APPEND(problem->advice, "Is it stopped on %s?", name);
     } else {
-        APPEND(problem->advice, "Silence is no proof, so check its power. Is %s off?", name);
+        APPEND(
+            problem->advice,
+            "%s may still be running, so Baton does not fail over. Check its power. Is %s off?",
+            name, name);
     }
     APPEND(
         problem->advice, "Then: baton confirm-stopped %s %s --reason \"how I know\"",
@@ -460,6 +463,8 @@ json_t *problem_describe_next(const json_t *group)
     }
     if (member_is_true(group, "stopped")) {
         APPEND(next.cause, "The service stays stopped until a person starts it.");
+    } else if (member_is_true(group, "pause_pending")) {
+        APPEND(next.cause, "Baton tries to bring the service back, and pauses within a minute.");
     } else if (member_is_true(group, "paused")) {
         APPEND(next.cause, "Baton does nothing until a person resumes the group.");
     } else if (json_is_object(json_object_get(group, "blocked"))) {

@@ -124,9 +124,23 @@ void problem_find_stop(const json_t *group, json_t *problems)
 
 void problem_describe_pause(const json_t *group, struct problem *problem)
 {
+    const char *why = get_string(group, "paused_why"), *name = get_string(group, "name");
+
+    if (member_is_true(group, "pause_pending")) {
+        APPEND(
+            problem->cause, "Baton will pause (%s), but first finishes its move or repair.", why);
+        APPEND(problem->advice, "To withdraw the pause: baton resume %s", name);
+        return;
+    }
     APPEND(
-        problem->cause, "Baton is paused and moves nothing (%s).", get_string(group, "paused_why"));
-    APPEND(problem->advice, "Is the work done? Then: baton resume %s", get_string(group, "name"));
+        problem->cause, "Baton is paused (%s), so it will not restart or move the service.", why);
+    if (member_equals(group, "serves", "yes")) {
+        APPEND(problem->advice, "Is the work done? Then: baton resume %s", name);
+    } else {
+        APPEND(
+            problem->advice, "Unless somebody is working on it, end the pause: baton resume %s",
+            name);
+    }
 }
 
 void problem_find_pause(const json_t *group, json_t *problems)
@@ -176,7 +190,8 @@ void problem_describe_maintenance(const json_t *node, struct problem *problem)
             get_integer(node, "maintenance_for_ms") / 3600000 * 3600000, span, sizeof span);
         APPEND(
             problem->cause,
-            "%s is in maintenance for %s: somebody may have forgotten to end the maintenance.",
+            "%s has been in maintenance for %s: somebody may have forgotten to end the "
+            "maintenance.",
             name, span);
     } else {
         APPEND(problem->cause, "%s is in maintenance.", name);

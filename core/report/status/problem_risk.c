@@ -63,14 +63,17 @@ static void find_failed_hooks(const json_t *group, json_t *problems)
             .item = get_string(hook, "name")};
 
         if (has_text(hook, "node")) {
-            APPEND(problem.cause, "On %s, %s.", problem.subject, get_string(hook, "error"));
+            APPEND(
+                problem.cause, "On %s, the hook %s has failed: %s.", problem.subject, problem.item,
+                get_string(hook, "error"));
         } else {
             APPEND(problem.cause, "The hook %s.", get_string(hook, "error"));
         }
         APPEND(
             problem.advice, "%s: baton hooks retry %s %s",
-            member_is_true(hook, "retried") ? "Baton keeps trying. To try now"
-                                            : "Remove the cause. Then run the hook again",
+            member_is_true(hook, "retried")
+                ? "Baton keeps trying. To try now"
+                : "Correct the hook, or what it needs. Then run it again",
             get_string(group, "name"), problem.item);
         problem_add(problems, &problem);
     }
@@ -310,7 +313,7 @@ static void find_probe_problems(const json_t *node, json_t *problems)
             APPEND(
                 problem.cause, "On %s, the probe %s fails: %s.", problem.subject, problem.item,
                 detail);
-            APPEND(problem.advice, "Remove the cause. The probe only warns.");
+            APPEND(problem.advice, "Remove the cause: Baton will not repair this.");
             problem_add(problems, &problem);
         }
     }

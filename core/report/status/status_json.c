@@ -702,6 +702,7 @@ json_t *status_json_group(const struct controller *controller, struct world *wor
     set_boolean(object, "has_fence", group->rules.n_fences > 0);
     set_member(object, "data", data_to_json(controller));
     set_boolean(object, "pause_imposed", group->is_pause_imposed);
+    set_boolean(object, "pause_pending", group_is_pause_pending(group));
     set_member(object, "move_waits", held_move_to_json(controller));
     set_member(object, "failback", failback_to_json(&moment, controller));
     if (group->wanted == GROUP_WANT_PAUSED) {

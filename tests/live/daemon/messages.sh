@@ -35,11 +35,11 @@ check "that ends the problem" wait_for 10 not check_says delivered
 check "the standby's death is reported" messages_expect 'at risk because of server02.*server02 does not answer'
 
 lab_on server01 systemctl stop records
-check "an outage during the pause is reported" messages_expect 'a failure on server01.*DOWN.*paused'
+check "an outage during the pause is reported" messages_expect 'DOWN: ACTION NEEDED: a failure on server01.*paused'
 lab_boot server02
 require "the standby is back" wait_for 60 lab_is_in_state server02 Standby
 require "the pause ends" lab_baton resume
-check "the outage's end is reported" wait_for 60 has_mail 'resolved.*: a failure'
+check "the outage's end is reported" wait_for 60 has_mail 'resolved: a failure|after a failure'
 
 active=$(lab_baton status --json | jq -r '.groups[0].active_node')
 extend_unit "$active" "ExecStartPre=/bin/sh -c 'echo Syntax error in line 7:; echo no such option; seq 4; exit 1'"

@@ -40,7 +40,7 @@ has_mailed_outage() {
     local ms words
     ms=$(incidents '.[-1].outage_ms') words="about $(((ms + 500) / 1000)) s"
     [ "$ms" -ge 1000 ] || words='less than 1 s'
-    wait_for 60 messages_expect "resolved.*Cause: [^:]*$1.*Outage: $words"
+    wait_for 60 messages_expect "(resolved|still needs repair).*Cause: [^:]*$1.*Outage: $words"
 }
 is_metric_right() {
     local seconds

@@ -220,7 +220,7 @@ await runTest("the history fits, too", async () => {
 await page.goto(address + "#/");
 command("pause", "files", "--reason", "disk swap");
 await runTest("a pause is seen, with its reason", async () => {
-    await shows(page, ".problem", "Baton is paused and moves nothing");
+    await shows(page, ".problem", "will not restart or move the service");
     await shows(page, ".problem", "disk swap");
     await saveScreenshot(page, "paused");
 });

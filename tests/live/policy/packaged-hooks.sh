@@ -73,7 +73,7 @@ check "and the failure of on_gain" wait_for 30 status_has "no gain.*hooks retry 
 lab_boot server01
 check "server01 is BACKUP after its boot" wait_for 90 has_role server01 BACKUP
 check "a message names the hook" wait_for 90 grep -rq 40-dns "$MAILBOX"
-check "no message says that all is resolved" not grep -rP '^Subject:(?!.*in part).*resolved' "$MAILBOX"
+check "no message says that all is resolved" not grep -r '^Subject:.*resolved' "$MAILBOX"
 
 lab_on server03 rm /etc/dns-is-away
 check "the name follows by itself" wait_for 90 name_is server02

@@ -121,7 +121,7 @@ build_package() { # SERVER NAME SCRIPT=COMMAND…
 # Before Baton has logged in again, "is ready" may date from before the reboot.
 has_login() { on "$1" 'journalctl --boot --unit ssh | grep Accepted'; }
 
-is_resolved() { grep -h '^Subject:.*a failure' "$MAILBOX"/mail.* | tail -n 1 | grep resolved; }
+is_resolved() { grep -h '^Subject:.*a failure' "$MAILBOX"/mail.* | tail -n 1 | grep -E 'resolved|after a failure'; }
 
 pull_cable() { lab_pull_cable "$1" clients && wait_for 60 lab_is_active "$2"; } # SERVER STANDBY
 

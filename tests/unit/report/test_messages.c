@@ -11,13 +11,15 @@
 #include <stdio.h>
 #include <string.h>
 
-#define END_S    400
-#define FAILURE  "files *: *a failure on server01; *\n*"
-#define RESOLVED "files is up: resolved*: a failure on server01; *"
-#define RISK     "files *: a failover is at risk*; check *\n*server02*"
-#define RISK_END "files is up: resolved: the warning about server02; no action needed\n*"
-#define DAMAGE   "files *: ACTION NEEDED: check the data*The data may be damaged*consistency check*"
-#define PLANNED  "files *: planned work*"
+#define END_S     400
+#define FAILURE   "files *: *a failure on server01; *\n*"
+#define RESOLVED  "files is up: resolved: a failure on server01; *"
+#define BROKEN    "files is up: server01 still needs repair after a failure; check today\n*"
+#define RISK      "files *: a failover is at risk*; check *\n*server02*"
+#define RISK_END  "files is up: resolved: the warning about server02; no action needed\n*"
+#define DAMAGE    "files *: ACTION NEEDED: check the data*The data may be damaged*consistency check*"
+#define LEFT_DOWN "files * DOWN: ACTION NEEDED: "
+#define PLANNED   "files *: planned work*"
 
 /* Each expected message is a pattern for "SECOND SUBJECT\nBODY". */
 static const struct {
@@ -30,26 +32,26 @@ static const struct {
      {"6? " FAILURE "on server01 was killed*", "* " RESOLVED "was killed*Outage: about 1 s*"}},
     {"set { every = 20 }, at(61, hang_service 'server01')",
      {"* " FAILURE, "* " RESOLVED "stopped answering on port 21*Outage: up to *"}},
-    {"at(60, shut_down 'server01')", {"* " FAILURE "Cause: server01 was shut down*", "* " RESOLVED}},
+    {"at(60, shut_down 'server01')", {"* " FAILURE "Cause: server01 was shut down*", "* " BROKEN}},
     {"at(60, terminate_service 'server01')", {"* " FAILURE, "* " RESOLVED}},
     {"at(60, bring_down('server01', 'address'))", {"* " FAILURE, "* " RESOLVED}},
     {"set { fence = 'hook' }, at(60, crash 'server01'), at(300, recover 'server01')",
-     {"* " FAILURE, "* files is up: resolved in part: a failure on server01; check today\n*"}},
+     {"* " FAILURE, "* " BROKEN}},
     {"set { fence = 'hook' }, at(60, cut('server01', 'controller'), cut('server01', 'client'))",
      {"* " FAILURE "may be DOWN*", "* " FAILURE "(up to 5? s so far)*",
-      "* " RESOLVED "stopped answering*Outage: up to 5[1-3] s*"}},
+      "* " BROKEN "stopped answering*Outage: up to 5[1-3] s*"}},
     {"set { fence = 'hook' }, at(60, cut('server01', 'controller')), at(80, restore_link('server01', 'controller')),"
      "at(200, crash 'server01')",
-     {"* " FAILURE, "* " RESOLVED "none was seen*", "2?? " FAILURE, "* " RESOLVED "Outage: about ? s*"}},
+     {"* " FAILURE, "* " RESOLVED "none was seen*", "2?? " FAILURE, "* " BROKEN "Outage: about ? s*"}},
     {"at(60, crash 'server01'), at(200, confirm_stopped 'server01')",
-     {"* ACTION NEEDED*confirm-stopped*", "* " RESOLVED "Outage: about 2 min 2? s*"}},
+     {"* ACTION NEEDED*confirm-stopped*", "* " BROKEN "Outage: about 2 min 2? s*"}},
     {"at(60, refuse_start 'server01', crash_service 'server01')",
-     {"* " FAILURE "start vsftpd.service on server01: fail*", "* " RESOLVED}},
+     {"* " FAILURE "start vsftpd.service on server01: fail*", "* " BROKEN}},
     {"at(40, pause()), at(60, crash_service 'server01'), at(300, resume())",
-     {"* " PLANNED, "1[01]? " FAILURE "paused*", "3?? " RESOLVED "Outage: about 4 min*"}},
+     {"* " PLANNED, "1[01]? " LEFT_DOWN "a failure on server01; Baton is paused\n*end the pause: baton resume*", "3?? " RESOLVED "Outage: about 4 min*"}},
     {"at(60, upgrade_service('server01', 200))",
      {"1[01]? " FAILURE "upgrade*", "* " RESOLVED "Outage: about 3 min 2? s*"}},
-    {"at(60, slow_start('server02', 65), failover())", {"1[01]? files is DOWN: planned work takes long; Baton is acting*", "* resolved: slow planned work*"}},
+    {"at(60, slow_start('server02', 65), failover())", {"1[01]? files is DOWN: planned work takes long; wait, it is still under way*", "* resolved: slow planned work*"}},
     {"at(60, crash_service 'server01'), at(72, upgrade_service('server01', 100))",
      {"6? " FAILURE, "12? " FAILURE "DOWN*", "* " RESOLVED}},
     /* Outages of 5 s and 8 s are one incident. A later incident does not count an earlier one's. */
@@ -60,19 +62,19 @@ static const struct {
      {"6? " FAILURE, "* " RESOLVED "Outage: about [45] s*", "2?? " FAILURE, "* " RESOLVED "Outage: about 3[1-3] s*"}},
     {"at(60, slow_stop('server01', 80), restart_service('server01', 1)), at(100, crash 'server01'),"
      "at(120, confirm_stopped 'server01')",
-     {"* a failure on server01*", "* " RESOLVED "Outage: about 1 min*"}},
+     {"* a failure on server01*", "* " BROKEN "Outage: about 1 min*"}},
     {"set { fence = 'hook' }, at(60, unplug 'controller', crash 'server01'), at(80, rescue 'server02'),"
      "at(90, plug_in 'controller')",
-     {"* " FAILURE, "* " RESOLVED}},
+     {"* " FAILURE, "* " BROKEN}},
     {"at(60, stop())", {"* " PLANNED}},
     {"at(60, slow_stop('server01', 5), failover()), at(62, crash 'server02')",
-     {"* a failure on server02*move to server02 was cancelled*", "* resolved*a failure on server02*"}},
+     {"* a failure on server02*move to server02 was cancelled*", "* server02 still needs repair after a failure*"}},
     {"set { fence = 'hook' }, at(50, kill_daemon()), at(55, crash 'server01', slow_start('server02', 20)),"
-     "at(60, start_daemon())", {"* " FAILURE "Cause: server01 lost power*", "* " RESOLVED}},
+     "at(60, start_daemon())", {"* " FAILURE "Cause: server01 lost power*", "* " BROKEN}},
     /* An outage of a minute spans a pause. */
     {"at(50, pause()), at(60, crash_service 'server01'), at(100, resume(), slow_start('server01', 20))",
      {"* " PLANNED, "10? " FAILURE, "* " RESOLVED "Outage: about 1 min*"}},
-    {"at(60, upgrade_service('server01', 200)), at(150, stop())", {"* " FAILURE, "* files *: closed: *"}},
+    {"at(60, upgrade_service('server01', 200)), at(150, stop())", {"* " FAILURE, "* files is stopped: on purpose, after a failure; no action needed*"}},
     {"at(40, pause()), at(60, crash 'server02'), at(200, recover 'server02')",
      {"* " PLANNED, "* " RISK, "2?? " RISK_END}},
     {"at(60, fill_node_disk 'server02'), at(200, crash 'server02'), at(300, recover 'server02')",
@@ -83,10 +85,10 @@ static const struct {
     {"at(60, crash 'server02'), at(151, jump_clock('controller', 60)), at(202, jump_clock('controller', -60))",
      {"* " RISK}},
     {"at(20, stop()), at(60, crash 'server02'), at(150, recover 'server02'), at(250, crash 'server02')",
-     {"* " PLANNED, "* " RISK, "1?? files *: closed: *", "2?? " RISK}},
+     {"* " PLANNED, "* " RISK, "1?? files is stopped: the warning about server02 is over*", "2?? " RISK}},
     {"at(10, pause()), at(20, crash_service 'server01'), at(100, crash 'server02'),"
      "at(200, recover 'server02'), at(300, crash 'server02')",
-     {"* " PLANNED, "* " FAILURE, "1?? " RISK, "3?? " RISK}},
+     {"* " PLANNED, "* " FAILURE, "1?? " LEFT_DOWN "a failover is at risk*", "3?? " LEFT_DOWN "a failover is at risk*"}},
     {"at(60, crash 'server02'), at(200, recover 'server02')",
      {"* " RISK, "* " RISK_END "No longer true: server02 does not answer*"}},
     {"at(60, slow_stop('server01', 80), restart())", {"* planned work takes long*", "* resolved*Outage: about 1 min*"}},
@@ -100,8 +102,13 @@ static const struct {
     {"at(60, drill())", {"* files is up: planned work: drill passed; no action needed\n*on the way back*"}},
     {"set { fence = 'hook' }, at(60, fence_drill()), at(200, recover 'server01')",
      {"* files is up: planned work: drill passed; no action needed\n*"}},
-    {"at(60, veto(), failover())", {"* files is up: failover FAILED; check today\n*"}},
-    {"at(60, veto(), drill())", {"* files is up: drill FAILED; check today\n*"}},
+    {"at(60, veto(), failover())", {"* files is up: failover was cancelled; check today\n*"}},
+    {"at(60, veto(), drill())", {"* files is up: drill was cancelled; check today\n*"}},
+    /* A pause gives a repair one minute, and only then leaves the outage to a person. */
+    {"at(60, slow_start('server01', 40), crash_service 'server01'), at(65, pause()), at(90, crash_service 'server01')",
+     {"7? *; wait, repair is under way\n*will pause*but first finishes*", "* " BROKEN}},
+    {"at(60, slow_start('server01', 40), crash_service 'server01'), at(65, pause()), at(99, crash_service 'server01')",
+     {"7? *; wait, repair is under way\n*", "12? " LEFT_DOWN "a failure on server01; Baton is paused\n*"}},
     /* clang-format on */
 };
 
@@ -152,7 +159,7 @@ TEST(an_outage_that_follows_refusals_has_no_known_beginning)
         "at(60, refuse_mail('server01', 'postfix'), refuse_mail('server02', 'postfix')),"
         "at(200, recover_service 'server02')",
         (const char *const[]){"*some clients may fail*", "*a failure*", "*resolved: the warning*",
-                              "*resolved*Outage: at least *", NULL});
+                              "*still needs repair*Outage: at least *", NULL});
 }
 
 TEST(nothing_is_resolved_while_the_new_active_node_keeps_its_finding)
@@ -171,7 +178,8 @@ TEST(an_outage_for_a_lost_resolver_counts_from_its_last_answer)
 {
     play_story(
         "postfix-hot", "at(60, lose_resolver 'server01')",
-        (const char *const[]){"*a failure*DNS*", "*resolved*Outage: up to [12]? s*", NULL});
+        (const char *const[]){"*a failure*DNS*", "*still needs repair*Outage: up to [12]? s*",
+                              NULL});
 }
 
 /* The server boots without the floating address, and its service answers before its login. */

@@ -30,6 +30,7 @@ static const struct messages_story stories[] = {
     {NULL, "at(60, crash 'server01'), at(200, confirm_stopped 'server01')", 260, NULL},
     {NULL, "at(60, slow_start('server01', 40), slow_start('server02', 40), crash_service 'server01')", 200, NULL},
     {NULL, "at(40, pause()), at(60, crash_service 'server01'), at(150, stop())", 200, NULL},
+    {NULL, "at(60, slow_start('server01', 40), crash_service 'server01'), at(65, pause()), at(99, crash_service 'server01')", 200, NULL},
     {NULL, "at(60, crash 'server02'), at(200, recover 'server02')", 260, NULL},
     {NULL, "at(60, bring_up('server02', 'vsftpd.service'))", 120, NULL},
     {NULL, "at(60, failover()), at(100, failback()), at(140, restart()), at(180, stop())", 200, NULL},

@@ -61,7 +61,8 @@ TEST_EACH(the_next_controller_reports_only_the_end, 2)
     if (_i == 1) {
         open_failure(&second, "", 59000);
     }
-    expect_message(&first, 3000, "mail, web are unchecked: a failure on server01; check now");
+    expect_message(
+        &first, 3000, "mail, web are in an unknown state: a failure on server01; check now");
     hand_over(60000);
     mark_served(&second);
     expect_message(&second, 65000, "");
@@ -73,13 +74,15 @@ TEST(the_next_controller_reports_what_the_first_has_not)
 {
     open_failure(&first, "server01", 0);
     hand_over(1000);
-    expect_message(&second, 3000, "mail, web are unchecked: a failure on server01; check now");
+    expect_message(
+        &second, 3000, "mail, web are in an unknown state: a failure on server01; check now");
 }
 
 TEST(a_status_from_before_a_restart_resolves_nothing)
 {
     open_failure(&first, "server01", 0);
-    expect_message(&first, 3000, "mail, web are unchecked: a failure on server01; check now");
+    expect_message(
+        &first, 3000, "mail, web are in an unknown state: a failure on server01; check now");
     mark_served(&first);
 
     json_t *saved = topic_save(&first);
@@ -87,7 +90,7 @@ TEST(a_status_from_before_a_restart_resolves_nothing)
     topic_restore(&second, saved);
     json_decref(saved);
     expect_message(
-        &second, 60000, "mail, web are unguarded: closed: a failure on server01; check today");
+        &second, 60000, "mail, web are no longer monitored: removed after a failure; check today");
 }
 
 /* The format of version 3.1, for a failure that a message has reported. */
@@ -108,7 +111,7 @@ TEST(a_saved_incident_of_version_3_1_goes_on)
     const char *body = json_text_at(json_array_get(messages, 0), "why");
 
     ck_assert_ptr_nonnull(
-        strstr(body, "Cause: it broke\n  Actions:\n    a restart\n  Outage: about 4 s"));
+        strstr(body, "Cause: it broke\n  Done so far:\n    a restart\n  Outage: about 4 s"));
     json_decref(messages);
     json_decref(saved);
 }

@@ -187,12 +187,12 @@ static void send_reminder(struct group *g, struct group_effects *fx, int node)
     FORMAT_TEXT(
         text,
         "%s is still in maintenance after %s and can't take over. If the work is done: baton "
-        "maintenance %s %s --end",
+        "maintenance %s --end",
         n->name,
         DURATION(
             (g->wall_ms - n->maintenance.wall.since_ms) / MAINTENANCE_HOUR_MS *
             MAINTENANCE_HOUR_MS),
-        g->name, n->name);
+        n->name);
     n->maintenance.wall.reminded_ms = g->wall_ms;
     effects_add_note(g, fx, node, GROUP_NOTE_REMINDED, text);
     effects_add_notice(fx, GROUP_NOTICE_MAINTENANCE_REMINDER, node, "%s", text);

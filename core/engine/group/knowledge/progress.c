@@ -6,6 +6,14 @@ bool group_is_busy(const struct group *group)
     return group->operation.row != NULL || group->intent.kind != GROUP_MOVE_NONE;
 }
 
+bool group_is_pause_pending(const struct group *group)
+{
+    /* A second instance is evicted even in a pause. */
+    bool is_moving = group->move.kind != GROUP_MOVE_NONE && group->move.kind != GROUP_MOVE_EVICT;
+
+    return group->wanted == GROUP_WANT_PAUSED && (is_moving || group->now_ms < group->pause_at_ms);
+}
+
 bool progress_is_planned(const struct group *g)
 {
     return group_move_is_planned(g->intent.kind);

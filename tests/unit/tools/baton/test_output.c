@@ -133,9 +133,9 @@ static const struct {
       "\nStop the service by hand on all servers but one"}},
     {WAITS("unconfirmed", "server01", "'answers':false"),
      {"mail is DOWN for 10 s. server01 does not answer. server02 is ready.\n"
+      "server01 may still be running, so Baton does not fail over. Check its power. "
       "Is server01 off? Then: baton confirm-stopped mail server01 --reason \"how I know\"\n",
-      "CRITICAL - mail is DOWN for 10 s. server01 does not answer. server02 is ready. Is server01 "
-      "off?",
+      "CRITICAL - mail is DOWN for 10 s. server01 does not answer. server02 is ready. server01 may",
       "\"text\":\"mail is DOWN for 10 s. server01 does not answer.",
       "BLOCKED (unconfirmed) for 5 s"}},
     {"'fence_error':'no route'," WAITS("unconfirmed", "server01", "'answers':false"),
@@ -181,7 +181,8 @@ static const struct {
      {"The group can't fail over: the reason.\nMake room on the disk of the state directory"}},
     {BLOCKED_BY("frozen"), {"This is a bug: keep the log and the journal"}},
     {HEALTHY ",'paused':true,'paused_why':'new disks'",
-     {"mail runs on server01. Baton is paused and moves nothing (new disks).\n",
+     {"mail runs on server01. Baton is paused (new disks), so it will not restart or move the "
+      "service.\n",
       "Is the work done? Then: baton resume mail", "WARNING"}},
     {"'served_by':'b','paused':true,'active_node':'a','nodes':[{'name':'a','status':'stopped'},{'"
      "name':'b','status'"
@@ -189,7 +190,8 @@ static const struct {
      "]",
      {"mail runs on b. Baton is paused"}},
     {BLOCKED_BY("epoch") ",'paused':true,'paused_why':'new disks'",
-     {"warning   Baton is paused and moves nothing (new disks).\n          Is the work done?",
+     {"warning   Baton is paused (new disks), so it will not restart or move the service.\n        "
+      "  Is the work done?",
       " // Also: Baton is paused"}},
 
     {HEALTHY ",'move':{'kind':'failover','from':'server01','target':'server02','for_ms':1500,'why':"
@@ -222,7 +224,8 @@ static const struct {
      ",{'name':'server02','state':'Degraded','healthy':'no',"
      "'maintenance':'disks','maintenance_for_ms':18000000,'maintenance_forgotten':true}]",
      {"MAINTENANCE  server02 for 5 h", "baton maintenance server02 --end",
-      "WARNING - mail runs on server01. server02 is in maintenance for 5 h: somebody may have "
+      "WARNING - mail runs on server01. server02 has been in maintenance for 5 h: somebody may "
+      "have "
       "forgotten to end the maintenance."}},
 
     {HEALTHY ",'readiness':{'checks':[{'name':'drill','outcome':'fail','since':'x'}]}",
