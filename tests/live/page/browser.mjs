@@ -1,5 +1,5 @@
 // What the drivers of the web page share. Their arguments are ADDRESS DIRECTORY_OF_THE_NODES BATON CHROMIUM.
-// With SCREENSHOTS=DIRECTORY, they also save pictures of the main screens.
+// With SCREENSHOTS=DIRECTORY, they also save pictures of the main screens, light and dark.
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -57,7 +57,12 @@ export const fits = page => page.evaluate(() => document.documentElement.scrollW
 export const fitsOneScreen = page => page.evaluate(() => document.documentElement.scrollHeight <= innerHeight);
 
 export async function saveScreenshot(page, name) {
-    if (process.env.SCREENSHOTS) await page.screenshot({ path: `${process.env.SCREENSHOTS}/${name}.png`, fullPage: !await page.isVisible("dialog") });
+    if (!process.env.SCREENSHOTS) return;
+    const isDark = await page.evaluate(() => matchMedia("(prefers-color-scheme: dark)").matches);
+    for (const colorScheme of isDark ? ["light", "dark"] : ["dark", "light"]) {
+        await page.emulateMedia({ colorScheme });
+        await page.screenshot({ path: `${process.env.SCREENSHOTS}/${name}-${colorScheme}.png`, fullPage: !await page.isVisible("dialog") });
+    }
 }
 
 // Fails if axe-core finds an accessibility violation.
