@@ -8,6 +8,7 @@ local serial = require "serial"
 local stored_form = {}
 
 local VERSION = 1
+local RESTORED_MARK = "restored:" -- GROUP_RESTORED_MARK in core/engine/group/memory.h
 
 -- Adds the parts that a record of an earlier version lacks.
 ---@param saved table
@@ -19,6 +20,19 @@ local function add_missing_parts(saved)
     saved.status_proof = saved.status_proof or { seen = {}, starts = {} }
 end
 
+-- Removes what a record from a backup says about the nodes, which may have changed since.
+---@param saved table
+local function forget_proofs(saved)
+    for _, lease in pairs(saved.leases) do
+        lease.is_armed = false
+        lease.is_revoked = true
+        lease.wait = nil
+    end
+    saved.fence_readings = {}
+    saved.share_boots = {}
+    saved.power = {}
+end
+
 --- Returns the saved record with all of today's parts, or nil if there is none. Raises an error if it is damaged.
 ---@param host table  the functions of core/engine/policy/definition/start_record.c
 ---@return table? saved
@@ -26,6 +40,10 @@ function stored_form.read(host)
     local text = host.read_start_record()
     if not text then
         return nil
+    end
+    local is_from_backup = text:sub(1, #RESTORED_MARK) == RESTORED_MARK
+    if is_from_backup then
+        text = text:sub(#RESTORED_MARK + 1)
     end
     local ok, saved = pcall(function() return serial.decode(assert(from_base64(text))) end)
     local has_version = ok and type(saved) == "table" and saved.version == VERSION
@@ -35,6 +53,9 @@ function stored_form.read(host)
             .. "see CHANGING RESOURCES in baton-upgrade(7)", 0)
     end
     add_missing_parts(saved)
+    if is_from_backup then
+        forget_proofs(saved)
+    end
     if saved.drill then -- Version 3.3 keeps the observations within the record.
         host.write_observations(to_base64(serial.encode(saved.drill)))
     end

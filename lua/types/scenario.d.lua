@@ -799,6 +799,7 @@ function roll_back_store() end
 ---@class KillOptions: EditOptions
 ---@field restart? Duration        seconds until batond starts again; the default is never
 ---@field records? "kept"|"lost" fate of journal records not yet confirmed as durable; the default is "lost"
+---@field journal? "saved"|"restored" backs the journal up, or replaces it by that backup
 
 --- Kills batond at once; if there are two controllers, name one: `kill_daemon("controller2", { restart = 2 })`.
 ---@param controller? string|KillOptions

@@ -26,6 +26,9 @@
 /* Names the journal record that saves the resources' start commands (start_record.lua). */
 #define GROUP_NOTE_START_RECORD "start-record"
 
+/* Begins the start record of a restored journal. stored_form.lua removes it, and the proofs. */
+#define GROUP_RESTORED_MARK "restored:"
+
 void group_memory_init(struct group_memory *memory);
 
 /* Returns true for the record that ends a group. */
@@ -40,6 +43,10 @@ void group_memory_replay(
  * never started anything there. Must not be called if a node that is no longer configured may run
  * the service, because a new node may be that one under another name. */
 void group_memory_admit_nodes(struct group_memory *memory, int n_nodes);
+
+/* Forgets what the records so far say about where the service is stopped or runs, and any move
+ * under way, because they come from a backup. The owner and the operators' orders stay. */
+void group_memory_forget_proofs(struct group_memory *memory, int n_nodes);
 
 void group_memory_time_move(
     struct group_move_time *time, const struct group_record *record, int64_t wall_ms);

@@ -76,6 +76,7 @@ struct journal {
     int64_t retry_ms, pruned_ms, newest_ran_ms, reported_ms;
     int64_t indexed_ms; /* when the replay's index was last complete; 0: it needs an update */
     bool pruning;
+    bool needs_seal;        /* a copy without the newest records would still fit the seal */
     bool needs_checkpoint;  /* some records are only in the -wal file */
     _Atomic int64_t errors; /* number of failed writes; also read by the event loop */
     /* Fields used by the reader thread. */
@@ -106,6 +107,9 @@ enum baton_err worker_restore_files(struct journal *j, struct baton_error *error
 /* Writes all queued probe results. The caller is the worker thread (any thread once it has exited)
  * and must not hold the mutex. */
 void worker_flush_probes(struct journal *j);
+
+/* Renews the seal if that is due. The caller is as for worker_flush_probes. */
+void worker_renew_seal(struct journal *j);
 
 enum baton_err reader_start(struct journal *j, struct baton_error *error);
 /* Finishes the queued queries with a short timeout, and joins the reader. Call after

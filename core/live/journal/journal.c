@@ -4,6 +4,7 @@
 #include "engine/group/memory.h"
 #include "internal.h"
 #include "live/journal/directory.h"
+#include "live/journal/seal.h"
 #include "system/descriptor.h"
 
 #include <assert.h>
@@ -180,6 +181,24 @@ static struct journal *journal_new(void)
     return j;
 }
 
+static enum baton_err check_seal(struct journal *j, struct baton_error *error)
+{
+    bool is_restored;
+    enum baton_err err = seal_check(j->store, &is_restored, error);
+
+    if (err == BATON_OK && is_restored) {
+        snprintf(
+            j->warning, sizeof j->warning,
+            "the journal was restored or copied, so it proves nothing about the nodes: each must "
+            "answer, be fenced or be confirmed stopped before a service starts");
+    }
+    if (err == BATON_OK) { /* A copy may have been made while batond was down. */
+        j->needs_seal = true;
+        worker_renew_seal(j);
+    }
+    return err;
+}
+
 enum baton_err journal_open(
     const struct journal_setup *setup, struct journal **out, struct baton_error *error)
 {
@@ -192,6 +211,9 @@ enum baton_err journal_open(
     if (err == BATON_OK) {
         snprintf(file, sizeof file, "%s/%s", setup->directory, JOURNAL_FILE);
         err = store_open(file, &j->store, error);
+    }
+    if (err == BATON_OK) {
+        err = check_seal(j, error);
     }
     if (err == BATON_OK) {
         err = store_read_last_id(j->store, &j->last_id, error);
@@ -236,6 +258,7 @@ void journal_close(struct journal *j)
     }
     worker_restore_files(j, NULL);
     worker_flush_probes(j);
+    worker_renew_seal(j);
     while (j->done != NULL) {
         job_free(pop_completed_job(j, true));
     }

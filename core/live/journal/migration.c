@@ -55,6 +55,9 @@ static const struct step {
             " PRIMARY KEY(grp, newest_ms, seq, span_ms)) WITHOUT ROWID;"
             "CREATE TRIGGER late_span AFTER INSERT ON span BEGIN DELETE FROM replay_start"
             " WHERE grp = NEW.grp AND newest_ms >= min(NEW.began_ms, NEW.noticed_ms); END"},
+    /* See seal.h. */
+    {.sql = "CREATE TABLE seal(slot INTEGER NOT NULL, ctime_ns INTEGER NOT NULL,"
+            " restored_id INTEGER NOT NULL); INSERT INTO seal VALUES(-1, 0, 0)"},
     /* This step reads format 2, so it is the last. */
     {.run = migration_estimate_outages},
 };

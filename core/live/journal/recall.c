@@ -2,7 +2,7 @@
  * see engine/group/memory.h. */
 #include "base/memory.h"
 #include "engine/group/memory.h"
-#include "live/journal/store.h"
+#include "live/journal/seal.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -97,10 +97,15 @@ static enum baton_err replay_records(
     struct store *store, sqlite3_stmt *stmt, const struct site *site, struct group_memory *memory,
     char removed_owner[GROUP_NAME_MAX], struct baton_error *error)
 {
-    json_t *unproven = json_object();
     struct group_record record;
+    int64_t restored_id = 0;
+    json_t *unproven;
     int rc;
 
+    if (seal_read_restored_id(store, &restored_id, error) != BATON_OK) {
+        return BATON_IO;
+    }
+    unproven = json_object();
     while ((rc = sqlite3_step(stmt)) == SQLITE_ROW) {
         if (!row_to_record(stmt, site, &record)) {
             json_decref(unproven);
@@ -110,6 +115,9 @@ static enum baton_err replay_records(
         track_unproven(unproven, &record, store_get_text(stmt, 5));
         apply_record(
             memory, &record, store_get_text(stmt, 5), sqlite3_column_int64(stmt, 9), removed_owner);
+        if (sqlite3_column_int64(stmt, 12) <= restored_id) {
+            group_memory_forget_proofs(memory, site->n_nodes);
+        }
     }
     if (json_object_size(unproven) == 0) {
         group_memory_admit_nodes(memory, site->n_nodes);
@@ -158,7 +166,7 @@ enum baton_err store_load_state(
     struct baton_error *error)
 {
     const char *sql = "SELECT seq, kind, epoch, move_id, move_kind, node, name, outcome, text,"
-                      " wall_ms, value1, value2 FROM record WHERE grp = ?1 ORDER BY seq";
+                      " wall_ms, value1, value2, id FROM record WHERE grp = ?1 ORDER BY seq";
     char removed_owner[GROUP_NAME_MAX] = "";
     sqlite3_stmt *stmt = NULL;
     enum baton_err err = store_prepare(store, sql, &stmt, error);

@@ -265,10 +265,11 @@ static void rename_foreign_file(struct store *store)
 static enum baton_err copy_database(struct store *from, struct store *to, struct baton_error *error)
 {
     sqlite3_backup *copy = sqlite3_backup_init(to->db, "main", from->db, "main");
+    bool is_complete = sqlite3_backup_step(copy, -1) == SQLITE_DONE;
 
-    sqlite3_backup_step(copy, -1);
-    return sqlite3_backup_finish(copy) == SQLITE_OK ? BATON_OK
-                                                    : store_report_error(to, "copy", error);
+    return sqlite3_backup_finish(copy) == SQLITE_OK && is_complete
+               ? BATON_OK
+               : store_report_error(to, "copy", error);
 }
 
 /* Creates the journal as a copy of `from`, or empty if `from` is NULL. The file gets its final name
@@ -533,6 +534,26 @@ enum baton_err journal_check_format(const char *file, struct baton_error *error)
         err = can_migrate ? BATON_OK : BATON_REFUSED;
     }
     store_close(store);
+    return err;
+}
+
+enum baton_err store_save_copy(const char *file, const char *copy, struct baton_error *error)
+{
+    struct store *from = NULL, *to = NULL;
+    bool is_old;
+    enum baton_err err = open_connection(copy, SQLITE_OPEN_READWRITE, &to, error);
+
+    if (err == BATON_OK) { /* The journal's owner can create no file beside the copy. */
+        err = store_exec(to, "PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF", "copy", error);
+    }
+    if (err == BATON_OK) {
+        err = open_for_reading(file, &from, &is_old, error);
+    }
+    if (err == BATON_OK) {
+        err = copy_database(from, to, error);
+    }
+    store_close(from);
+    store_close(to);
     return err;
 }
 

@@ -64,6 +64,10 @@ enum baton_err store_open_read_only(
     const char *file, struct store **out, struct baton_error *error);
 void store_close(struct store *store);
 
+/* Writes one committed state of the journal `file` to the empty file `copy`, in the same format.
+ * The daemon may be running, and is not delayed. */
+enum baton_err store_save_copy(const char *file, const char *copy, struct baton_error *error);
+
 /* Recreates the database with all its content if the file or its -wal was deleted or replaced since
  * it was opened. A replacing file is kept as FILE.found-TIME. */
 enum baton_err store_restore(struct store *store, bool *restored, struct baton_error *error);

@@ -2,6 +2,7 @@
 #include "internal.h"
 #include "live/journal/directory.h"
 #include "live/journal/replay_index.h"
+#include "live/journal/seal.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -64,6 +65,7 @@ enum baton_err worker_restore_files(struct journal *j, struct baton_error *error
         err = store_restore(j->store, &restored, error);
     }
     if (restored) {
+        j->needs_seal = true;
         baton_fail(
             &notice, BATON_IO,
             "journal %s was deleted or replaced while batond was running: batond wrote a new one "
@@ -118,6 +120,14 @@ void worker_flush_probes(struct journal *j)
     }
 }
 
+void worker_renew_seal(struct journal *j)
+{
+    if (j->needs_seal && seal_renew(j->store)) {
+        j->needs_seal = false;
+        j->needs_checkpoint = true;
+    }
+}
+
 /* Deletes a limited number of old probe results, so that new writes are delayed only briefly. */
 static void prune_probes(struct journal *j)
 {
@@ -141,7 +151,7 @@ static void run_job(struct journal *j, struct job *job)
             job->err = store_write_records(j->store, job->record, job->count, &job->error);
         }
         j->errors += job->err != BATON_OK;
-        j->needs_checkpoint = true;
+        j->needs_checkpoint = j->needs_seal = true;
         if (worker_now_ms() - j->indexed_ms >= INDEX_MS) {
             j->indexed_ms = 0;
         }
@@ -236,9 +246,20 @@ static void update_index(struct journal *j)
     }
 }
 
+static bool has_grant(const struct job *job)
+{
+    for (int i = 0; job != NULL && job->kind == JOB_RECORD && i < job->count; i++) {
+        if (strcmp(job->record[i].kind, group_record_kind_name(GROUP_REC_GRANT)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool worker_step(struct journal *j)
 {
     struct job *job = j->jobs;
+    bool grants = has_grant(job);
     bool due = flush_deadline_ms(j) <= worker_now_ms();
     bool needs_index = j->indexed_ms == 0 && !j->stop;
 
@@ -261,6 +282,9 @@ bool worker_step(struct journal *j)
         prune_probes(j);
     } else if (job == NULL) {
         update_index(j);
+    }
+    if (due || grants) { /* Not after each record, because a move waits for the next one. */
+        worker_renew_seal(j);
     }
     pthread_mutex_lock(&j->mutex);
     return true;

@@ -459,6 +459,7 @@ enum baton_err run_execute_action(
         break;
     case SCENARIO_KILL:
         kill_daemon(run, action);
+        instance_copy_journal(run, instance_select(run, action->at), action->journal);
         break;
     case SCENARIO_START:
         err = start_daemon(run, action, error);

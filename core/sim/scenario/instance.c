@@ -82,6 +82,7 @@ void instance_init_all(struct run *run)
         instance->run = run;
         instance->place = SIM_CONTROLLER + i;
         group_memory_init(&instance->memory);
+        group_memory_init(&instance->backup);
         instance_init_site(instance);
     }
 }
@@ -104,6 +105,7 @@ void instance_fini_all(struct run *run)
             destroy_daemon(&run->instance[i], false);
         }
         memory_free(run->instance[i].memory.start_record);
+        memory_free(run->instance[i].backup.start_record);
     }
     memory_free(run->instance);
 }
@@ -214,6 +216,33 @@ void instance_kill(struct run *run, int index, bool keep_records)
     destroy_daemon(instance, keep_records);
     request_trace_drop_unfinished(run, index);
     run_update_snapshot(run);
+}
+
+static void copy_memory(struct group_memory *to, const struct group_memory *from, const char *mark)
+{
+    memory_free(to->start_record);
+    *to = *from;
+    if (from->start_record != NULL) {
+        size_t size = strlen(mark) + strlen(from->start_record) + 1;
+
+        to->start_record = memory_calloc(size, 1);
+        snprintf(to->start_record, size, "%s%s", mark, from->start_record);
+    }
+}
+
+void instance_copy_journal(struct run *run, int index, enum scenario_journal what)
+{
+    struct run_instance *instance = &run->instance[index];
+    struct run_entry entry = {.kind = RUN_DAEMON, .node = GROUP_NOBODY, .level = WORLD_INFO};
+
+    if (what == SCENARIO_JOURNAL_SAVED) {
+        copy_memory(&instance->backup, &instance->memory, "");
+        trace_add_entry(run, &entry, "a backup of the journal is made");
+    } else if (what == SCENARIO_JOURNAL_RESTORED) {
+        copy_memory(&instance->memory, &instance->backup, GROUP_RESTORED_MARK);
+        group_memory_forget_proofs(&instance->memory, instance->site.n_nodes);
+        trace_add_entry(run, &entry, "the journal is restored from its backup");
+    }
 }
 
 enum baton_err instance_sync_power(struct run *run, struct baton_error *error)

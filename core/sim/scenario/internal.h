@@ -147,6 +147,7 @@ struct run_instance {         /* a simulated daemon */
     struct pool *pool;             /* controller pool membership; NULL if none or down */
     bool being_killed;             /* the daemon is being killed, and may send no request */
     struct group_memory memory;    /* the state stored in the daemon's journal */
+    struct group_memory backup;    /* a copy of that state */
     bool home_down;                /* the daemon is down because its machine is off */
 };
 
@@ -252,6 +253,8 @@ void instance_init_all(struct run *run);
 void instance_fini_all(struct run *run);
 enum baton_err instance_start(struct run *run, int instance, struct baton_error *error);
 void instance_kill(struct run *run, int instance, bool keep_records);
+/* Saves or restores the journal of a daemon that is down. */
+void instance_copy_journal(struct run *run, int index, enum scenario_journal what);
 /* Returns the daemon that an action addresses: `instance`, or for GROUP_NOBODY the controller that
  * acquired the group last. */
 int instance_select(const struct run *run, int instance);

@@ -460,14 +460,16 @@ end
 
 function api.kill_daemon(...)
     local at, given = parse_daemon_args("kill_daemon", 1, ...)
-    given = check_options(given, "kill_daemon", { "restart", "records", "edit", "set" })
+    given = check_options(given, "kill_daemon", { "restart", "records", "journal", "edit", "set" })
     local restart_ms = parse_optional(parse_time, given.restart, "restart")
     local records = parse_optional(check_string, given.records, "kill_daemon", "records", host.name_size) or "lost"
     if records ~= "kept" and records ~= "lost" then
         fail_unknown_name("records value", records, { "kept", "lost" })
     end
-    return new_action("kill", add_edit_options(
-        { at = at, restart_ms = restart_ms, keep_records = records == "kept" }, given, "kill_daemon"))
+    local fate = parse_optional(check_string, given.journal, "kill_daemon", "journal", host.name_size) or "kept"
+    local journal = parse_choice({ "kept", "saved", "restored" }, fate, "journal value")
+    local fields = { at = at, restart_ms = restart_ms, keep_records = records == "kept", journal = journal }
+    return new_action("kill", add_edit_options(fields, given, "kill_daemon"))
 end
 
 function api.start_daemon(...)

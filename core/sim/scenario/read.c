@@ -240,6 +240,7 @@ static void read_action(lua_State *L, struct scenario_action *action)
     READ_INT(action, stub);
     READ_INT(action, restart_ms);
     READ(action, keep_records, lua_toboolean);
+    READ_INT(action, journal);
     READ_INT(action, command);
     READ_INT(action, assumption);
     READ_INT(action, at);

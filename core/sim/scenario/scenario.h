@@ -59,12 +59,19 @@ enum scenario_edit { /* what a configuration edit changes in all resources excep
 extern const char *const scenario_edit[SCENARIO_EDIT_ADD + 1];
 #define SCENARIO_ADDED "added.service"
 
+enum scenario_journal { /* what happens to the journal of a killed daemon */
+    SCENARIO_JOURNAL_KEPT = 0,
+    SCENARIO_JOURNAL_SAVED,    /* a backup is made */
+    SCENARIO_JOURNAL_RESTORED, /* the last backup replaces it; without one, the journal is lost */
+};
+
 struct scenario_action {
     enum scenario_action_kind kind;
     struct sim_fault fault; /* the fault to inject, for SCENARIO_FAULT */
     int stub;               /* index into scenario.stub, for SCENARIO_STUB */
     int64_t restart_ms;     /* delay until a killed daemon restarts; -1: no restart */
     bool keep_records;      /* a killed daemon's pending journal writes succeed */
+    enum scenario_journal journal;
     enum group_command command;
     enum group_assumption_kind assumption;
     /* The pooled controller to kill or start: 0 or 1. GROUP_NOBODY: the one that has the group. */

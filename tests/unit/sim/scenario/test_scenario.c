@@ -295,7 +295,7 @@ static const struct mistake {
     {SCENARIO_TEXT("expect.logged { ('x'):rep(200), ('x'):rep(55) }\n"),
      "a.lua:2: expect.logged: these texts are longer than 256 bytes"},
     {SCENARIO_TEXT("at(5, kill_daemon { restart = 5, record = 'kept' })\n"),
-     "a.lua:2: kill_daemon has no option 'record'; it has: restart, records, edit, set"},
+     "a.lua:2: kill_daemon has no option 'record'; it has: restart, records, journal, edit, set"},
     {SCENARIO_TEXT("at(5, kill_daemon { records = 'burnt' })\n"),
      "a.lua:2: there is no records value 'burnt'; there are: kept, lost"},
     {SCENARIO_TEXT("at(5, cut('client', 'server01', { oneway = true }))\n"),
