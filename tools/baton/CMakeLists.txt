@@ -4,7 +4,8 @@ list(FILTER sources EXCLUDE REGEX "/main\\.c$")
 add_library(baton_cli STATIC ${sources})
 target_link_libraries(baton_cli PUBLIC baton_dry_run)
 
-file(GLOB_RECURSE sources CONFIGURE_DEPENDS wizard/*.c change/*.c preflight/*.c watch/*.c operate/*.c try_out/*.c secure/*.c)
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS wizard/*.c change/*.c preflight/*.c watch/*.c operate/*.c try_out/*.c secure/*.c
+     backup/*.c)
 add_library(baton_commands STATIC ${sources})
 target_link_libraries(baton_commands PUBLIC baton_cli PkgConfig::SMARTCOLS)
 embed(wizard/connect/new_ssh.c BATON_NEW_SERVER_SH wizard/scripts/new_server.sh)
@@ -23,6 +24,7 @@ embed(wizard/connect/new_ssh.c BATON_POSTFIX_FILTERS_SH wizard/scripts/postfix_f
 embed(wizard/connect/new_ssh.c BATON_POSTFIX_QUEUE_SH wizard/scripts/postfix_queue.sh)
 embed(wizard/write/new_queue.c BATON_MAIL_COMMON_SH ../../lua/scripts/mail/common.sh)
 embed(wizard/write/new_queue.c BATON_QUEUE_PLACE_SH ../../lua/scripts/mail/queue_place.sh)
+embed(secure/rotate_key.c BATON_ROTATE_KEY_SH secure/rotate_key.sh)
 embed(change/change_leave.c BATON_KEYS_SH wizard/scripts/keys.sh)
 embed(wizard/connect/new_winrm.c BATON_NEW_SERVER_PS1 wizard/scripts/new_server.ps1)
 embed(wizard/connect/new_winrm.c BATON_NLB_CLUSTERS_PS1 ../../lua/scripts/nlb/clusters.ps1)

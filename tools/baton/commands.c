@@ -201,6 +201,12 @@ const struct command commands[] = {
      "list the access tokens, and show the URL of the web page", NULL, "  baton token list\n"},
     {"token remove", "NAME", 1, 1, command_token_remove, "revoke a token at once", NULL,
      "  baton token remove alice\n"},
+    {"backup", "FILE", 1, 1, command_backup, "save this controller's configuration, keys and state",
+     NULL, "  baton backup baton.tar.gz\n"},
+    {"restore", "FILE", 1, 1, command_restore, "rebuild a controller from a backup", NULL,
+     "  baton restore baton.tar.gz\n"},
+    {"rotate-key", "", 0, 0, command_rotate_key, "replace Baton's ssh keys, without a gap", NULL,
+     "  baton rotate-key\n"},
     {"certificates", "[NAME=ADDRESS]…", 0, ARGS_COUNT_MAX, command_certificates,
      "create or renew the certificates of etcd and its clients",
      "For each NAME, Baton creates NAME.pem and NAME.key. It also creates a CA if\n"

@@ -165,10 +165,10 @@ began=$EPOCHREALTIME
 require "the backup" manual_type server03 baton-servers.7 backup
 on server03 'systemctl stop batond; rm -r /etc/baton/* /var/lib/baton/*'
 require "the controller is rebuilt" manual_type server03 baton-servers.7 restore
-check "it asks whether it is the only one" messages_expect 'ACTION NEEDED.*baton resume'
 commands=$(manual_example baton-servers.7 guide restore | wc -l)
-for group in redis web; do require "$group is resumed" baton resume $group; done
-check "it guards both again" messages_expect 'resolved.*runs on server04. server05 is (ready|healthy)'
+for group in redis web; do
+    check "it guards $group again" wait_for 60 on server03 "baton status $group | grep -E 'runs on server04. server05 is (ready|healthy)'"
+done
 count "rebuild the controller"
 
 # ---- The end ----
