@@ -41,6 +41,7 @@ edits=(
     'echo "end" >>own.lua'
     'echo "return 5" >base.lua'
     'rm base.lua'
+    ': >own.lua'
     'chmod o+w own.lua'
     'chmod g+w conf.d'
     'chmod 644 token'
@@ -99,4 +100,8 @@ echo '{' >"$work/state/accepted.json"
 start_daemon batond.log
 wait_for 20 gone || fail "batond starts from a damaged copy"
 grep -q "can't be used either.*damaged" "$work/batond.log" || fail "the damaged copy is not named"
+rm "$work/state/accepted.json"
+start_daemon batond.log
+wait_for 20 gone || fail "batond starts without a copy"
+grep -q 'baton.xml:.*not well-formed' "$work/batond.log" || fail "the broken file is not named"
 echo "1 passed, 0 failed"

@@ -45,7 +45,10 @@ printf '#!/bin/sh\nexit 1\n' >"$work/hooks/fence.d/off" && chmod +x "$work/hooks
 cd "$work/git" || exit 2
 revert() { cp ../baton.xml ../redis.lua .; }
 revert
-print_example ci.sh >ci.sh && print_example change.yml >change.yml || fail "the manual lacks an example"
+for name in ci.sh change.yml; do
+    example=$(print_example "$name") || fail "the manual lacks $name"
+    echo "$example" >"$name"
+done
 
 # ---- CI: another user, no keys, no batond ----
 

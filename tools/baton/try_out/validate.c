@@ -187,10 +187,13 @@ static enum baton_err check_configuration(struct validation *check, struct baton
 
 static bool is_target_used(const struct validation *check)
 {
-    json_t *files = check->config != NULL ? check->config->snapshot->files : NULL, *bytes;
     const char *path;
+    json_t *bytes;
 
-    json_object_foreach(files, path, bytes)
+    if (check->config == NULL) {
+        return false;
+    }
+    json_object_foreach(check->config->snapshot->files, path, bytes)
     {
         if (snapshot_gives(check->config->snapshot, path)) {
             return true;
