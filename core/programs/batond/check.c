@@ -53,6 +53,46 @@ bool check_has_digest(const char *lines, const struct policy *policy)
     return strstr(lines, line) != NULL;
 }
 
+static bool have_same_policy(const struct config_group *a, const struct config_group *b)
+{
+    if (strcmp(a->policy_file, b->policy_file) != 0 || a->n_params != b->n_params) {
+        return false;
+    }
+    for (int i = 0; i < a->n_params; i++) {
+        if (strcmp(a->param[i].name, b->param[i].name) != 0 ||
+            strcmp(a->param[i].value, b->param[i].value) != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool repeats_policy(const struct config *config, const struct config_group *group)
+{
+    for (const struct config_group *earlier = config->group; earlier < group; earlier++) {
+        if (earlier->enabled && have_same_policy(earlier, group)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_shipped_policy(const struct config_group *group)
+{
+    char *shipped = config_shipped_path("policies/");
+    bool is_shipped = strncmp(group->policy_file, shipped, strlen(shipped)) == 0;
+
+    free(shipped);
+    return is_shipped;
+}
+
+/* Running a policy's functions takes most of a check's time. Those of a shipped policy can only be
+ * wrong because of its settings, so one group with these settings stands for all. */
+static bool needs_dry_runs(const struct config *config, const struct config_group *group)
+{
+    return !has_shipped_policy(group) || !repeats_policy(config, group);
+}
+
 static bool needs_lint(
     const struct check *check, const struct config_group *group, const struct policy *policy)
 {
@@ -127,36 +167,16 @@ static enum baton_err load_policy(
 
     options.cache = group->enabled ? check->cache : NULL;
     options.is_unused = !group->enabled;
+    options.limits.is_short_lived = true;
     err = loader_load_policy(&options, policy, error);
     if (err == BATON_OK) {
         err = check_local_rights(check->config, group, *policy, error);
     }
-    return err == BATON_OK && needs_lint(check, group, *policy) ? lint_validate(*policy, error)
-                                                                : err;
-}
-
-static bool have_same_policy(const struct config_group *a, const struct config_group *b)
-{
-    if (strcmp(a->policy_file, b->policy_file) != 0 || a->n_params != b->n_params) {
-        return false;
+    if (err == BATON_OK && needs_lint(check, group, *policy) &&
+        needs_dry_runs(check->config, group)) {
+        err = lint_validate(*policy, error);
     }
-    for (int i = 0; i < a->n_params; i++) {
-        if (strcmp(a->param[i].name, b->param[i].name) != 0 ||
-            strcmp(a->param[i].value, b->param[i].value) != 0) {
-            return false;
-        }
-    }
-    return true;
-}
-
-static bool repeats_policy(const struct config *config, const struct config_group *group)
-{
-    for (const struct config_group *earlier = config->group; earlier < group; earlier++) {
-        if (earlier->enabled && have_same_policy(earlier, group)) {
-            return true;
-        }
-    }
-    return false;
+    return err;
 }
 
 /* Loading a policy twice delays the start of many groups. A policy needs no validation if it is
@@ -164,14 +184,10 @@ static bool repeats_policy(const struct config *config, const struct config_grou
  * other error, but a pool starts its groups only later. */
 static bool needs_early_check(const struct config *config, const struct config_group *group)
 {
-    char *shipped = config_shipped_path("policies/");
-    bool is_shipped = strncmp(group->policy_file, shipped, strlen(shipped)) == 0;
-
-    free(shipped);
     if (config->pool != NULL || find_local_node(group) != NULL) {
         return true;
     }
-    return !is_shipped && !repeats_policy(config, group);
+    return !has_shipped_policy(group) && !repeats_policy(config, group);
 }
 
 static enum baton_err check_policies(
@@ -277,7 +293,11 @@ static void print_warnings(
 
         etcd_placement_warn(check->config, group, &store);
     }
-    lint_policy(policy, print_lint_warning, NULL);
+    if (needs_dry_runs(check->config, group)) {
+        lint_policy(policy, print_lint_warning, NULL);
+    } else {
+        lint_values(policy, print_lint_warning, NULL);
+    }
     if (readiness_lacks_hook(check->config->hooks_directory, policy, text, sizeof text)) {
         print_lint_warning(NULL, policy_file(policy), policy_definition_line(policy), text);
     }

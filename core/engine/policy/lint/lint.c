@@ -496,6 +496,16 @@ int lint_text(const struct policy *policy, lint_found_fn *found, void *arg)
     return policy->n_warnings;
 }
 
+void lint_values(struct policy *policy, lint_found_fn *found, void *arg)
+{
+    struct lint lint = {.policy = policy, .found = found, .arg = arg, .read = ~(uint32_t)0};
+
+    lint_text(policy, found, arg);
+    lint_check_table(&lint);
+    time_units_warn(&lint, policy->text);
+    lint_check_remediations(&lint);
+}
+
 int lint_policy(struct policy *policy, lint_found_fn *found, void *arg)
 {
     struct lint lint = {.policy = policy, .found = found, .arg = arg};

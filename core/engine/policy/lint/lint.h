@@ -21,5 +21,8 @@ enum baton_err lint_validate(struct policy *policy, struct baton_error *error);
  * functions, so the policy should not be used afterwards. */
 int lint_policy(struct policy *policy, lint_found_fn *found, void *arg);
 
+/* The part of lint_policy that runs none of the policy's functions. */
+void lint_values(struct policy *policy, lint_found_fn *found, void *arg);
+
 /* Reports only what the loader has found in the policy's text. Runs none of its functions. */
 int lint_text(const struct policy *policy, lint_found_fn *found, void *arg);
