@@ -429,6 +429,7 @@ int64_t schedule_measure_stall(const struct controller *c, int64_t now_ms);
 const struct schedule_slot *schedule_get_slot(const struct controller *c, int node, int probe);
 /* Runs a probe now, and repeats it rapidly until it has passed once or failed `fall` times. */
 void schedule_rapid_repeats(struct schedule_slot *slot);
+void schedule_continue_repeats(struct schedule_slot *slot); /* when a run has ended */
 /* Runs the passing probes that connect to the node now, unless they are due within `within_ms`. */
 void schedule_refresh_answers(struct controller *c, int node, int64_t within_ms);
 /* Runs the login probe and a status check now, and counts the probe's interval from now on, until

@@ -10,6 +10,23 @@ static void arm_probe_timer(struct schedule_slot *slot, int64_t delay_ms)
         controller_start_timer(slot->controller, delay_ms, slot->controller->on->probe_timer, slot);
 }
 
+/* A rapid repeat follows the end of the run before it, which calls schedule_continue_repeats. */
+static int64_t get_repeat_delay_ms(const struct schedule_slot *slot, int64_t now_ms)
+{
+    if (slot->busy) {
+        return slot_interval_ms(slot);
+    }
+    return now_ms < slot->resume_ms ? slot->resume_ms - now_ms : CONTROLLER_URGENT_MS;
+}
+
+void schedule_continue_repeats(struct schedule_slot *slot)
+{
+    if (slot->urgent != GROUP_UNKNOWN && slot->timer != 0) {
+        world_cancel_pending(slot->controller->world, &slot->timer);
+        arm_probe_timer(slot, CONTROLLER_URGENT_MS);
+    }
+}
+
 /* Arms the timer for a probe's next regular run, or for a rapid repeat that confirms a result. */
 static void schedule_next_run(struct schedule_slot *slot)
 {
@@ -17,7 +34,7 @@ static void schedule_next_run(struct schedule_slot *slot)
     int64_t every = slot_interval_ms(slot);
 
     if (slot->urgent != GROUP_UNKNOWN) {
-        arm_probe_timer(slot, CONTROLLER_URGENT_MS);
+        arm_probe_timer(slot, get_repeat_delay_ms(slot, now));
         return;
     }
     slot->due_ms += every;

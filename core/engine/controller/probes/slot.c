@@ -41,6 +41,7 @@ void slot_end_run(struct schedule_slot *slot)
     slot->busy = slot->delayed = false;
     slot->request = 0;
     slot->task = NULL;
+    schedule_continue_repeats(slot);
 }
 
 int64_t slot_long_timeout_ms(const struct schedule_slot *slot)
