@@ -1,7 +1,5 @@
 --- The part of the start record that holds the resources that an edit has added, and that have never worked.
 
-local tables = require "tables"
-
 local new_resources = {}
 
 local FAILURE_BYTES_MAX = 300
@@ -18,19 +16,46 @@ function new_resources.new(record)
     return setmetatable({ record = record, by_name = {} }, New)
 end
 
---- Takes over what an earlier policy has saved, and finds the added resources. A resource is new only if all earlier
---- ones are still there. Otherwise it may be one of those under another name.
+-- Returns the index of the resource in `others` that has the name of `r`, or else its port.
+---@param r table  a definition
+---@param others table[]
+---@return integer?
+local function find_counterpart(r, others)
+    local by_port
+    for i, other in ipairs(others) do
+        if other.name == r.name then
+            return i
+        elseif r.own_port and other.own_port == r.own_port then
+            by_port = i
+        end
+    end
+    return by_port
+end
+
+--- Takes over what an earlier policy has saved, and finds the added resources. One that has the port of a removed
+--- resource, or its place in the order, may be that resource under another name, and is not new.
 ---@param saved table<string, string|true>
----@param saved_names string[]  the names of that policy's resources
-function New:restore(saved, saved_names)
-    local names = tables.list_field(self.record.list, "name")
-    local was_listed, is_listed = tables.to_set(saved_names), tables.to_set(names)
-    local has_removal = tables.find(saved_names, function(name) return not is_listed[name] and not saved[name] end)
-    for _, name in ipairs(names) do
-        if was_listed[name] then
-            self.by_name[name] = saved[name]
-        elseif not has_removal then
-            self.by_name[name] = true
+---@param before table[]  the definitions of that policy's resources
+---@param today table[]  those of the configured resources
+function New:restore(saved, before, today)
+    local has_removal_after = {} -- by the index in `today` of a resource that has stayed; 0 is the beginning
+    local place = 0
+    for _, r in ipairs(before) do
+        local counterpart = find_counterpart(r, today)
+        if counterpart then
+            place = counterpart
+        elseif not saved[r.name] then
+            has_removal_after[place] = true
+        end
+    end
+    place = 0
+    for i, r in ipairs(today) do
+        local counterpart = find_counterpart(r, before)
+        if counterpart then
+            place = i
+            self.by_name[r.name] = saved[before[counterpart].name]
+        elseif not has_removal_after[place] then
+            self.by_name[r.name] = true
         end
     end
 end

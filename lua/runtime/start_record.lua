@@ -67,7 +67,7 @@ function Record:restore(saved)
     local saved_names = tables.list_field(saved.today, "name")
     signing.restore_key(saved.signing_key)
     self.is_restored = true
-    self.new:restore(saved.new, saved_names)
+    self.new:restore(saved.new, saved.today, self.old.today)
     self.status_proof:restore(saved.status_proof, tables.to_set(saved_names),
         function(name) return find_current_name(saved, name) end)
     for disk, name in pairs(saved.only_copy) do
