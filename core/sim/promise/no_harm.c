@@ -140,7 +140,8 @@ static void check_reason(struct promise *p, const struct promise_step *step)
     const struct promise_move *move = &p->status.move;
     const struct promise_node *n = &p->node[step->node];
     const char *verb = step->kind == GROUP_STEP_FENCE ? "fences" : "stops the service on";
-    bool shows_work = n->worked_on.holds && has_lasted(p, n->reachable, STALE_MS);
+    bool was_lost = !n->can.can_start && !has_occurred(p->served, n->worked_on.since_ms - STALE_MS);
+    bool shows_work = n->worked_on.holds && !was_lost && has_lasted(p, n->reachable, STALE_MS);
     bool serves = p->served.holds || (shows_work && !n->overdue.holds);
     bool is_ordered_away = orders_has_maintenance(p, step->node);
     bool is_ours = step->node == p->status.owner || (n->is_rescued && !is_ordered_away);

@@ -447,6 +447,9 @@ static void update_attempts(struct promise *p, int node)
         memset(n->attempts, 0, sizeof n->attempts);
         n->failed_resource = -1;
     }
+    if (!p->down.holds && p->status.step.id == 0) {
+        memset(n->attempts, 0, sizeof n->attempts); /* They have cured all that a check can see. */
+    }
     if (n->can.can_start || !p->sim->node[node].on || (is_owner && has_other_failure)) {
         n->failed_resource = -1;
     }
