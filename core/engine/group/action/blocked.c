@@ -139,11 +139,6 @@ static const char *explain_unblocking(
 }
 
 /* Returns true if a failover needs approval (failover="ask"). The very first start needs none. */
-bool blocked_needs_approval(const struct group *g)
-{
-    return g->rules.ask && !g->shadow && g->epoch > 0;
-}
-
 /* Blocks the group only for lasting problems. A failover that waits for an operator's approval
  * keeps waiting while the service is only restarted on the same node. */
 void blocked_update(
@@ -176,7 +171,7 @@ void blocked_update(
         blocked_clear(g, fx, explain_unblocking(g, row, blocking_node));
     } else if (
         g->blocked != GROUP_BLOCKED_ASK || row->operation != DECISION_START ||
-        !blocked_needs_approval(g)) {
+        !transition_needs_approval(g)) {
         blocked_clear(g, fx, row->why);
     }
 }

@@ -57,7 +57,7 @@ void intent_begin_move(
     }
     g->intent = intent;
     if (intent.kind == GROUP_MOVE_FAILOVER && g->owner != GROUP_NOBODY &&
-        serving_works(g, g->owner)) {
+        (serving_works(g, g->owner) || serving_find_server_fault(g, g->owner) >= 0)) {
         failures_count_try(g, intent.target);
     }
     if (intent.kind == GROUP_MOVE_FAILOVER && !intent.by_operator) {

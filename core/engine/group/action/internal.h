@@ -94,7 +94,6 @@ int move_store_step(struct group *g, bool is_new);
 void move_end(struct group *g, struct group_effects *fx, bool done, const char *why);
 
 /* blocked.c */
-bool blocked_needs_approval(const struct group *g);
 void blocked_set(
     struct group *g, struct group_effects *fx, enum group_blocked blocked, int node,
     const char *format, ...) __attribute__((format(printf, 5, 6)));

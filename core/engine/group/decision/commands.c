@@ -12,7 +12,7 @@ enum baton_err commands_propose_move(
     char why[GROUP_TEXT_MAX];
 
     transition_add_guard(g, node, transition);
-    if (err == BATON_OK && promote && blocked_needs_approval(g) && node != g->home) {
+    if (err == BATON_OK && promote && transition_needs_approval(g) && node != g->home) {
         blocked_await_approval(g, fx, node);
         err = baton_fail(error, BATON_REFUSED, "%s", g->blocked_why);
     }

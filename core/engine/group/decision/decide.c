@@ -181,6 +181,9 @@ static bool has_start_obstacle(struct review *r)
 {
     int probe = -1;
 
+    if (r->same && r->op->node != r->g->owner) {
+        return false; /* The decision table has no better node, and would begin this start again. */
+    }
     if (r->starts) {
         probe = serving_find_start_obstacle(r->g, r->op->node);
         probe = probe >= 0 ? probe : find_failed_backend(r);

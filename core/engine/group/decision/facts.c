@@ -291,7 +291,7 @@ static int find_pending_target(const struct group *g)
 
     bool is_wanted =
         g->node[g->owner].health.ok == GROUP_NO || g->alerts.wants == GROUP_MOVE_FAILOVER;
-    bool awaits_approval = g->blocked == GROUP_BLOCKED_ASK && blocked_needs_approval(g);
+    bool awaits_approval = g->blocked == GROUP_BLOCKED_ASK && transition_needs_approval(g);
     int proposed = g->blocked_node, rival = facts_find_other_instance(g, g->owner);
 
     if (!is_wanted) {
@@ -424,7 +424,7 @@ void facts_gather(const struct group *g, const struct group_intent *intent, stru
     tolerate_listeners(g, intent, now);
     now->target = wanted ? intent->target : find_pending_target(g);
     now->leaves = now->target != GROUP_NOBODY && !now->server[now->target].lacks;
-    now->needs_approval = !wanted && blocked_needs_approval(g);
+    now->needs_approval = !wanted && transition_needs_approval(g);
     now->home = g->home;
     now->worked = g->moved_to;
     now->repair = g->repair.why != NULL && g->repair.node == g->owner;

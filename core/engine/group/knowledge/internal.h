@@ -336,6 +336,8 @@ void fencing_token_apply_response(
 /* Stores, for each node, the bit set of the guards that are true. NULL: none is. */
 void transition_set_guards(struct group *g, const unsigned *guards);
 void transition_add_guard(struct group *g, int node, int transition);
+/* Returns true if a failover needs an operator's approval. The first start needs none. */
+bool transition_needs_approval(const struct group *g);
 /* Returns the first transition that allows a failover to `node` now, or -1. */
 int transition_find(const struct group *g, int node);
 /* Writes `why`, followed by the name of the transition unless that is -1. */

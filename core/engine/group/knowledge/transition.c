@@ -5,6 +5,11 @@
 
 #include <string.h>
 
+bool transition_needs_approval(const struct group *g)
+{
+    return g->rules.ask && !g->shadow && g->epoch > 0;
+}
+
 void transition_set_guards(struct group *g, const unsigned *guards)
 {
     for (int i = 0; i < g->n_nodes; i++) {

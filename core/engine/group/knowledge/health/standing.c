@@ -167,8 +167,9 @@ bool standing_has_untried_target(const struct group *g, int except)
 {
     for (int i = 0; i < g->n_nodes; i++) {
         bool is_fit = g->node[i].health.ok == GROUP_YES && !serving_lacks_requirement(g, i);
+        bool needs_approval = transition_needs_approval(g) && i != g->home;
 
-        if (i != except && is_fit && is_untried(g, i)) {
+        if (i != except && is_fit && !needs_approval && is_untried(g, i)) {
             /* The guards are false while a failover is starting the service on its target. */
             if (group_is_move_allowed(g, i) || group_is_failover_certain(g)) {
                 return true;
@@ -420,7 +421,9 @@ static bool passes_on_owner(const struct group *g, int node)
     if (probe < 0) { /* A resource in a crash loop runs for moments. */
         return g->node[g->owner].failures.proven && standing_is_working(g, g->owner);
     }
-    return g->node[g->owner].health.probe[probe].last == GROUP_OK;
+    const struct group_health *h = &g->node[g->owner].health.probe[probe];
+
+    return h->last == GROUP_OK && h->status != GROUP_FAIL;
 }
 
 /* Notices that the owner's last start or repair, which ended well, has not cured the service. */
