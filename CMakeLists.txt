@@ -104,14 +104,24 @@ function(embed source macro file)
   set_property(SOURCE ${source} APPEND PROPERTY COMPILE_DEFINITIONS ${macro}="${path}")
 endfunction()
 
+# install_script(NAME ARGUMENT…): `cmake --install` runs that script of tools/systemd.
+function(install_script name)
+  list(JOIN ARGN "\" \"" arguments)
+  install(CODE "execute_process(COMMAND sh \"${PROJECT_SOURCE_DIR}/tools/systemd/${name}\" \"${arguments}\"
+                COMMAND_ERROR_IS_FATAL ANY)")
+endfunction()
+
+install_script(before-install ${CMAKE_INSTALL_PREFIX} "\${CMAKE_INSTALL_PREFIX}" ${CMAKE_INSTALL_FULL_BINDIR}
+               ${CMAKE_INSTALL_FULL_SBINDIR} ${CMAKE_INSTALL_FULL_LIBEXECDIR}/baton ${CMAKE_INSTALL_FULL_DATADIR}/baton)
+
 # core/README.md explains the layers.
 foreach(folder base engine report system config live sim api readiness policy_loader dry_run programs)
   add_subdirectory(core/${folder})
 endforeach()
-foreach(folder baton migrate manual completion systemd monitoring)
+add_subdirectory(policies)
+foreach(folder baton migrate manual completion monitoring systemd) # systemd has the last step of the installation
   add_subdirectory(tools/${folder})
 endforeach()
-add_subdirectory(policies)
 
 # In the build folder, the programs find the Lua library and the policies of this tree: see config_shipped_path().
 foreach(folder core/programs/batond tools/baton tools/migrate)
