@@ -106,9 +106,9 @@ expect "... and out of use" test ! -e "$work/etc/conf.d" -a ! -e "$work/etc/hook
 expect "batond ignores them" eval "$build/core/programs/batond/batond --check --config $config >$work/check 2>&1 &&
     not has_text before-restore $work/check"
 
-rm -r "$work"/{etc,etc/hooks,state}/.before-restore-*
+rm -r "${work:?}"/{etc,etc/hooks,state}/.before-restore-*
 expected=$(list_files | grep -v journal.db)
-rm -r "$work"/{etc,outside,state}
+rm -r "${work:?}"/{etc,outside,state}
 expect "a restore on an empty machine" restore "$archive" --yes
 expect "it names the servers that it can't reach" has_text "can't log in to server02" "$work/output"
 expect "all files are back" test "$(list_files | grep -v journal.db)" = "$expected"
@@ -125,7 +125,7 @@ expect "so is the history" eval 'run_baton history --events | grep "bad RAM"'
 
 has_headline() { run_baton status | grep -i "$1"; }
 crash_and_rebuild() {
-    stop_daemon && run_baton backup --config "$config" "$archive" && rm -r "$work"/{etc,outside,state} &&
+    stop_daemon && run_baton backup --config "$config" "$archive" && rm -r "${work:?}"/{etc,outside,state} &&
         restore "$archive" --yes
 }
 is_idle() { has_text "server01 Unknown →" "$work/batond.log" && [ "$(count_running)" = 0 ]; }

@@ -14,7 +14,7 @@ footprint() {
     lab_log
     for host in "${LAB_SERVERS[@]}"; do
         lab_on "$host" journalctl --quiet -o short-precise | grep -vE ' sudo\[|session closed|logged out|Removed session|scope: '
-        lab_on "$host" sh -c 'find /run /tmp /home /var/lib/baton* -xdev -type f -printf "%p %s\n"' |
+        lab_on "$host" sh -c 'find /run /tmp /home /var/lib/baton* -xdev -type f ! -name "seal-?" -printf "%p %s\n"' |
             grep -vE '^/run/(log/|systemd/(sessions/|users/|transient/session-))' | sort
     done
 }

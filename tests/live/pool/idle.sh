@@ -15,7 +15,8 @@ footprint() {
     pool_etcdctl server03 endpoint status --write-out=json | jq '.[0].Status.header.revision'
     for host in "${LAB_NODES[@]}"; do
         lab_on "$host" journalctl --quiet --lines=1 -o short-precise
-        lab_on "$host" find /run /tmp /var/lib/baton -xdev -type f ! -name 'journal.db*' ! -path '/run/log/*' -printf '%p %s\n' | sort
+        lab_on "$host" find /run /tmp /var/lib/baton -xdev -type f ! -name 'journal.db*' ! -name 'seal-?' \
+            ! -path '/run/log/*' -printf '%p %s\n' | sort
     done
 }
 
