@@ -3,7 +3,8 @@
  * Groups that share a server form a set, and have one member: two could switch each other off. For
  * each set, the members stand in a queue, which all compute from the same registrations:
  *
- *   1. the lowest turn, which is 0 until the member hands the set over,
+ *   1. the lowest turn, which is 0 until the member hands the set over, and the highest possible
+ *      while the member's link to etcd is unsteady,
  *   2. a machine that is no node of the set,
  *   3. rendezvous hashing, so that a member that joins or leaves moves nothing between the others.
  *
@@ -31,6 +32,7 @@
  * their back-off, so they return the set at once after the next attempt. */
 #define OWNER_STAY_MS 1200000
 
+#define TURN_UNSTEADY INT32_MAX
 #define TURN_TEXT_MAX 96 /* " KEY=TURN", where the key is an IP address */
 
 static unsigned hash_pair(const char *first, const char *second)
@@ -44,6 +46,15 @@ static unsigned hash_pair(const char *first, const char *second)
 
 /* ---- The queue ---- */
 
+/* If only etcd's replies are lost, a member stays registered, and yet can run no group. */
+static int64_t get_own_turn(const struct pool *pool, const struct pool_set *set)
+{
+    bool is_failing = !pool->proven && pool->silent;
+    bool is_recovering = !pool->proven || pool_get_age_ms(pool) < POOL_STEADY_MS;
+
+    return is_failing || (pool->has_flapped && is_recovering) ? TURN_UNSTEADY : set->turn;
+}
+
 static int64_t read_turn(
     const struct pool *pool, const struct pool_set *set, const struct pool_member *member)
 {
@@ -51,7 +62,7 @@ static int64_t read_turn(
     const char *found;
 
     if (strcmp(member->name, pool->self) == 0) {
-        return set->turn;
+        return get_own_turn(pool, set);
     }
     snprintf(prefix, sizeof prefix, " %s=", set->key);
     found = strstr(member->turns, prefix);
@@ -135,8 +146,10 @@ char *placement_format_registration(const struct pool *pool)
     size_t used = (size_t)snprintf(text, size, "%s", pool->groups);
 
     for (const struct pool_set *set = pool->sets; set != NULL; set = set->next) {
-        if (set->turn != 0) {
-            used += (size_t)snprintf(text + used, size - used, " %s=%" PRId64, set->key, set->turn);
+        int64_t turn = get_own_turn(pool, set);
+
+        if (turn != 0) {
+            used += (size_t)snprintf(text + used, size - used, " %s=%" PRId64, set->key, turn);
         }
     }
     return text;
@@ -259,8 +272,9 @@ static bool has_successor(const struct pool *pool, const struct pool_set *set, b
     for (int i = 0; i < pool->n_members; i++) {
         const struct pool_member *member = &pool->member[i];
         bool is_other = member->is_alike && strcmp(member->name, pool->self) != 0;
+        bool is_steady = read_turn(pool, set, member) != TURN_UNSTEADY;
 
-        if (is_other && (is_urgent || !is_on_owner(set, member->name))) {
+        if (is_other && is_steady && (is_urgent || !is_on_owner(set, member->name))) {
             return true;
         }
     }
@@ -275,7 +289,7 @@ static void go_to_back(struct pool *pool, struct pool_set *set, int64_t now_ms)
     for (int i = 0; i < pool->n_members; i++) {
         int64_t turn = read_turn(pool, set, &pool->member[i]);
 
-        last = turn > last ? turn : last;
+        last = turn > last && turn != TURN_UNSTEADY ? turn : last;
     }
     set->turn = last + 1;
     set->handover_ms = now_ms;
