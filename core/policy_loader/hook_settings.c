@@ -101,11 +101,12 @@ static char *check_line(struct settings *settings, char *line)
     char *value = trim(line);
     const char *key, *expected;
 
-    if (value[0] == '\0' || value[0] == '#') {
-        return NULL;
-    }
+    /* In a file with CR line ends, a comment would hide all settings after it. */
     if (strchr(value, '\r') != NULL) {
         return strdup("the line contains a carriage return; save the file with LF or CRLF");
+    }
+    if (value[0] == '\0' || value[0] == '#') {
+        return NULL;
     }
     key = trim(strsep(&value, "="));
     if (value == NULL) {

@@ -74,8 +74,8 @@ check_settings() {
         number=$((number + 1))
         trim "$line"
         case $trimmed in
-        '' | '#'*) ;;
         *"$carriage_return"*) note_mistake "the line contains a carriage return; save the file with LF or CRLF" ;;
+        '' | '#'*) ;;
         *=*) check_setting "$@" ;;
         *) note_mistake 'the line is neither "key = value" nor a comment that begins with #' ;;
         esac

@@ -68,6 +68,7 @@ group = db # only this one|2: group must be the name of one group
 group = db, mail|2: group must be the name of one group
 group = mail\ngroup = db|3: group is set twice
 argument = a\rgroup = mail|2: the line contains a carriage return
+# only for mail\rgroup = mail|2: the line contains a carriage return
 END
 
 # The check reports a mistake once, however often the hook is linked. Another group is not affected by it.
