@@ -343,11 +343,12 @@ void actions_maintenance(struct control_client *client, const struct command *co
             client, BATON_INVALID,
             "a maintenance request may have the key \"end\" (end it now) or \"until\" (end it "
             "later), but not both");
-    } else if (
-        command->node == NULL ||
-        (!command->end && !only_until && !command->dry_run && command->reason == NULL)) {
+    } else if (command->node == NULL) {
+        control_send_error(client, BATON_INVALID, "maintenance needs \"node\"");
+    } else if (!command->end && !only_until && !command->dry_run && command->reason == NULL) {
         control_send_error(
-            client, BATON_INVALID, "maintenance needs \"node\", and either \"reason\" or \"end\"");
+            client, BATON_INVALID,
+            "a new maintenance needs a reason, which is shown in the status");
     } else if (command->end) {
         run_journaled_command(client, command, GROUP_CMD_MAINTAINED, command->node);
     } else if (node != GROUP_NOBODY && group->owner == node && !only_until) {

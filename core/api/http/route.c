@@ -2,6 +2,7 @@
 #include "api/http/internal.h"
 #include "api/pool/forward.h"
 #include "api/status/collect.h"
+#include "base/bom.h"
 #include "base/text.h"
 
 #include <event2/buffer.h>
@@ -274,8 +275,10 @@ static json_t *parse_body(struct routing *routing)
             "there is no body; it must be like {\"reason\":\"…\"}");
         return NULL;
     }
-    body =
-        json_loadb((const char *)evbuffer_pullup(input, -1), len, JSON_REJECT_DUPLICATES, &where);
+
+    const char *text = bom_skip((const char *)evbuffer_pullup(input, -1), &len);
+
+    body = json_loadb(text, len, JSON_REJECT_DUPLICATES, &where);
     if (body == NULL) {
         api_send_error(
             routing->request, 400, "invalid", "this is not JSON: line %d: %s", where.line,

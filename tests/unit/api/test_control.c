@@ -200,8 +200,16 @@ TEST(bad_requests_get_specific_errors)
     assert_error("POST /v1/groups/mail/confirm-stopped {}", "invalid", "\"node\"");
     assert_error("POST /v1/groups/mail/maintenance {}", "invalid", "\"node\"");
     assert_error(
+        "POST /v1/groups/mail/maintenance {\"node\":\"server02\",\"until\":\"2h\"}", "invalid",
+        "needs a reason");
+    assert_error(
         "POST /v1/groups/mail/drill {\"at\":\"2027-02-30\",\"reason\":\"r\"}", "invalid",
         "2027-02-30: there is no such date or time; give 03:00");
+}
+
+TEST(a_body_may_begin_with_a_byte_order_mark)
+{
+    assert_error("POST /v1/groups/mail/maintenance \xEF\xBB\xBF{}", "invalid", "needs \"node\"");
 }
 
 TEST(command_reaches_the_group_with_user_and_reason)

@@ -19,8 +19,10 @@ static enum baton_err parse_expiry(const char *text, int64_t *wall_ms, struct ba
         return baton_fail(
             error, BATON_INVALID, "%.40s: the number needs a unit, like 90d or 12h", text);
     }
-    if (datetime_parse_future(text, now_ms, wall_ms, error) != BATON_OK) {
-        return BATON_INVALID;
+    if (datetime_parse_future(text, now_ms, wall_ms, NULL) != BATON_OK) {
+        return baton_fail(
+            error, BATON_INVALID,
+            "%.40s: there is no such date or time; give 90d, 12h or 2027-12-31", text);
     }
     return *wall_ms > now_ms ? BATON_OK
                              : baton_fail(

@@ -375,7 +375,7 @@ static const struct {
     {"token add ann --role observer --expires 2027-02-30",
      "",
      0,
-     {NO_TIME("--expires 2027-02-30")}},
+     {NO_TIME("--expires 2027-02-30") "90d"}},
     {"drill mail --at 2027-02-30", "", 0, {NO_TIME("--at 2027-02-30"), "give 03:00, +2h or 20"}},
     {"history --since 2026-02-30", "", 0, {NO_TIME("--since 2026-02-30"), "give how long ago"}},
     {"history --until 2026-04-31T00:00", "", 0, {NO_TIME("--until 2026-04-31T00:00")}},
