@@ -108,7 +108,7 @@ const render_option = (name, label) => el("label.check", { "data-key": name },
     el("input", { type: "checkbox", name, checked: Boolean(ask[name]), "data-on": "option" }), label);
 
 const render_time_field = (name, label, required) => el("label", { "data-key": name }, el("span", null, `${label}, in ${time_zone} time`),
-    el("input", { type: "datetime-local", name, required }));
+    el("input", { type: "datetime-local", max: "9999-12-31T23:59", name, required }));
 
 function render_consequence({ what, node, item, observe, dry, shown }) {
     const { group } = shown, { name } = group, owner = group.active_node, target = find_target(ask), to = target?.name;

@@ -62,7 +62,7 @@ function describe_unavailable_commands(group) {
 function render_planned_drill(shown) {
     const drill = shown.group.drill.planned;
     return drill && el("div.note", { "data-key": "planned" },
-        el("p", null, el("b", null, `A drill is planned for ${format_time(Date.parse(drill.at))}. `), drill.why.replace(/^\S+Z /, "")),
+        el("p", null, el("b", null, `A drill is planned for ${format_time(Date.parse(drill.at))}`), ", ", drill.why.replace(/^\S+Z /, "")),
         shown.may_act && el("div.buttons", null, render_command_button(shown, "cancel")));
 }
 

@@ -256,7 +256,7 @@ await testGroup("web", "a drill is planned in local time, and cancelled", async 
     await openDialog("drill");
     await page.fill("[name=at]", day + "T03:00");
     await submit("at night");
-    await shows(page, "[data-key=planned]", "03:00");
+    await shows(page, "[data-key=planned]", "03:00, by anna");
     deepStrictEqual(Date.parse(status("web").drill.planned.at), Date.parse(day + "T03:00+05:45"));
     await checkScreen("drill-planned");
     await page.click("[data-do=cancel]");
