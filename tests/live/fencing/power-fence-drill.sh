@@ -32,6 +32,8 @@ check "the drill reports that the service still runs" output_has "server01 still
 check "nothing has touched the service so far" lab_untouched_since "$since"
 cat "$LAB_DIR/switch" >"$switch"
 
+LAB_GROUP_XML=
+lab_stop_batond && lab_configure "${LAB_QUICK[@]}" fence=hook && lab_start_batond || lab_broken "can't enable the checks"
 require "the group is ready again" wait_for 60 lab_all_well server01
 answer y >"$LAB_DIR/drill" 2>&1 &
 drill=$!
@@ -40,4 +42,6 @@ require "the standby takes over" wait_for 60 lab_is_active server02
 lab_boot server01
 check "the drill passes when the node has booted" wait $drill
 check "the drill reports that the node was fenced" grep "server01 was fenced, and has booted again" "$LAB_DIR/drill"
+check "the checks have run" grep " ready: all .* checks passed" "$LAB_DIR/drill"
+check "the drill lists no finding about the node that it has switched off" not grep "unready: .*server01" "$LAB_DIR/drill"
 check "the service is back" wait_for 30 lab_all_well server01
