@@ -14,6 +14,22 @@ local start_probes    = require "start_probes"
 local resource_steps = {}
 
 local SYNC = shared_text.new(script_file "linux/mounts.sh" .. "\n" .. script_file "linux/sync.sh")
+local RESET_TIMER = 'id=$(systemctl show --value -p Id -- "$1") && rm -f -- "/var/lib/systemd/timers/stamp-$id"'
+
+-- With Persistent=true, a timer makes up for each job since its last run on this node, which other nodes have done.
+---@param r Resource
+---@param node Node
+---@return boolean? done
+---@return string? why
+local function reset_moved_timer(r, node)
+    local is_timer = r.unit ~= nil and r.unit:find "%.timer$"
+    if not is_timer or group.last_active == node then
+        return true
+    end
+    local result = node:exec { command = remote.shell(RESET_TIMER, r.unit), effect = "reset_timer",
+        summary = "systemctl clean --what=state " .. r.unit, timeout = resource.status_timeout }
+    return remote.to_outcome(result, "the reset of " .. r.unit)
+end
 
 --- Starts one resource, and waits until it runs and its probes have passed.
 ---@param list ResourceList
@@ -40,10 +56,10 @@ function resource_steps.start(list, i, node, timeout)
     else -- An address needs no permit, and its short timeout leaves no time for an installation.
         permit.prepare_start(list, node, math.min(resource.status_timeout, seconds / 2))
     end
-    local done, why
-    if record.old[node] then
+    local done, why = reset_moved_timer(list[i], node)
+    if done and record.old[node] then
         done, why = record.old[node]:start_recorded(i, timeout, is_ready)
-    else
+    elseif done then
         done, why = resource.start(list[i], node, timeout, is_ready)
     end
     list.added[node][i] = nil -- Until here, a report must not count a new resource as lost.
