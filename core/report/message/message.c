@@ -46,7 +46,7 @@ static void add_data_warning(struct text_buffer *out, const struct entry *entry)
         out,
         "  Data: The service has run on several servers at once (%s). %s may be damaged.\n"
         "    Read the service's log on those servers, run its consistency check, and keep your "
-        "last backup.\n",
+        "last backup from being overwritten.\n",
         entry->writers, entry->has_share ? "The data" : "If they share a disk or files, the data");
     if (entry->has_postgres) {
         text_append(

@@ -23,8 +23,8 @@ static const struct {
     bool names_server;
 } warning_words[] = {
     {"hook-failed", "a hook script has failed", true},
-    {"full", "clients are turned away", true},
-    {"unavailable", "clients are turned away", true},
+    {"full", "new clients are REFUSED", true},
+    {"unavailable", "clients are REFUSED", true},
     {"probe-failed", "a probe fails", true},
     {"probe-warning", "a probe warns", false},
     {"clock", "the clock is wrong", true},
@@ -216,7 +216,10 @@ static void add_failure(
         if (is_failed_drill(worst)) {
             text_append(&subject->out, "drill FAILED: ");
         } else if (worst->now.is_served && !has_critical_problem(worst)) {
-            text_append(&subject->out, "recovered from ");
+            bool has_returned =
+                json_find_item(worst->now.problems, "subject", topic->server) == NULL;
+
+            text_append(&subject->out, "%s", has_returned ? "recovered from " : "in spite of ");
         }
         text_append(&subject->out, "a failure");
         add_server(subject, topic, "on");

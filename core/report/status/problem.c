@@ -66,7 +66,7 @@ static void add_not_guarded(const json_t *group, json_t *problems)
     struct problem problem = {.code = "not-guarded", .effect = "is NOT GUARDED yet"};
     const char *awaits = get_string(group, "awaits");
 
-    APPEND(problem.cause, "Its data is not on the share, so Baton starts and moves nothing.");
+    APPEND(problem.cause, "Its data is not on the share, so Baton leaves the service as it is.");
     if (strcmp(awaits, "copy") == 0) {
         APPEND(
             problem.advice,

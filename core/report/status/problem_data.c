@@ -36,7 +36,8 @@ bool problem_describe_local_data(const json_t *group, struct problem *problem)
         get_string(json_object_get(group, "data"), "finding"));
     APPEND(
         problem->advice,
-        "To see what to do: baton preflight %s. To move it without that data: baton failover %s "
+        "To see what to do: baton preflight %s. In an emergency, to move it WITHOUT that data: "
+        "baton failover %s "
         "--to %s --force --reason TEXT",
         name, name, get_string(barred, "name"));
     return true;

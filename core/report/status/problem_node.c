@@ -332,7 +332,8 @@ static void describe_unrepaired(const json_t *group, const json_t *node, struct 
 
     APPEND(problem->cause, "A failover may fail. %s is unrepaired: %s%s", name, why, end);
     APPEND(
-        problem->advice, "Repair %s. Then try it: baton failover %s --to %s", name,
+        problem->advice,
+        "Repair %s. Then move the service there, as a test: baton failover %s --to %s", name,
         get_string(group, "name"), name);
 }
 

@@ -134,7 +134,8 @@ static void describe_unconfirmed_stop(
     } else {
         APPEND(
             problem->advice,
-            "%s may still be running, so Baton does not fail over. Check its power. Is %s off?",
+            "%s may still be running, so Baton does not fail over. Check its power, or switch it "
+            "off; silence is no proof. Is %s off?",
             name, name);
     }
     APPEND(

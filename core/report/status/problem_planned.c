@@ -135,7 +135,7 @@ void problem_describe_pause(const json_t *group, struct problem *problem)
     APPEND(
         problem->cause, "Baton is paused (%s), so it will not restart or move the service.", why);
     if (member_equals(group, "serves", "yes")) {
-        APPEND(problem->advice, "Is the work done? Then: baton resume %s", name);
+        APPEND(problem->advice, "When the work is done: baton resume %s", name);
     } else {
         APPEND(
             problem->advice, "Unless somebody is working on it, end the pause: baton resume %s",
@@ -196,7 +196,7 @@ void problem_describe_maintenance(const json_t *node, struct problem *problem)
     } else {
         APPEND(problem->cause, "%s is in maintenance.", name);
     }
-    APPEND(problem->advice, "Is the work done? Then: baton maintenance %s --end", name);
+    APPEND(problem->advice, "When the work is done: baton maintenance %s --end", name);
 }
 
 void problem_find_maintenance(const json_t *group, json_t *problems)

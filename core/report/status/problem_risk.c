@@ -73,7 +73,7 @@ static void find_failed_hooks(const json_t *group, json_t *problems)
             problem.advice, "%s: baton hooks retry %s %s",
             member_is_true(hook, "retried")
                 ? "Baton keeps trying. To try now"
-                : "Correct the hook, or what it needs. Then run it again",
+                : "Correct the hook, at once if clients depend on it. Then run it again",
             get_string(group, "name"), problem.item);
         problem_add(problems, &problem);
     }

@@ -133,7 +133,8 @@ static const struct {
       "\nStop the service by hand on all servers but one"}},
     {WAITS("unconfirmed", "server01", "'answers':false"),
      {"mail is DOWN for 10 s. server01 does not answer. server02 is ready.\n"
-      "server01 may still be running, so Baton does not fail over. Check its power. "
+      "server01 may still be running, so Baton does not fail over. Check its power, or switch it "
+      "off; silence is no proof. "
       "Is server01 off? Then: baton confirm-stopped mail server01 --reason \"how I know\"\n",
       "CRITICAL - mail is DOWN for 10 s. server01 does not answer. server02 is ready. server01 may",
       "\"text\":\"mail is DOWN for 10 s. server01 does not answer.",
@@ -158,8 +159,8 @@ static const struct {
     {DOWN "'active_node':'server01','nodes':[" DEAD(
          "'answers':false") ",{'name':'server02','state':"
                             "'Degraded','maintenance':'disks'}]",
-     {"mail is DOWN for 10 s. server01 does not answer. server02 is in maintenance.\nIs the work "
-      "done? Then: baton maintenance server02 --end\n",
+     {"mail is DOWN for 10 s. server01 does not answer. server02 is in maintenance.\nWhen the work "
+      "is done: baton maintenance server02 --end\n",
       "CRITICAL"}},
     {DOWN "'paused':true,'paused_why':'disks','active_node':'server01','nodes':[" DEAD(
          "'answers':true") "]",
@@ -183,7 +184,7 @@ static const struct {
     {HEALTHY ",'paused':true,'paused_why':'new disks'",
      {"mail runs on server01. Baton is paused (new disks), so it will not restart or move the "
       "service.\n",
-      "Is the work done? Then: baton resume mail", "WARNING"}},
+      "When the work is done: baton resume mail", "WARNING"}},
     {"'served_by':'b','paused':true,'active_node':'a','nodes':[{'name':'a','status':'stopped'},{'"
      "name':'b','status'"
      ":'running'}"
@@ -191,7 +192,7 @@ static const struct {
      {"mail runs on b. Baton is paused"}},
     {BLOCKED_BY("epoch") ",'paused':true,'paused_why':'new disks'",
      {"warning   Baton is paused (new disks), so it will not restart or move the service.\n        "
-      "  Is the work done?",
+      "  When the work is done:",
       " // Also: Baton is paused"}},
 
     {HEALTHY ",'move':{'kind':'failover','from':'server01','target':'server02','for_ms':1500,'why':"
