@@ -174,12 +174,12 @@ count "rebuild the controller"
 # ---- The end ----
 require "a group is stopped and removed" eval 'baton stop web && baton remove web --yes'
 check "its address is gone, the key is not" on server04 "! ip address | grep $LAB_NET.101 && grep baton ~/.ssh/authorized_keys"
-check "one mail" messages_expect 'web is [a-z]+: planned'
+check "one mail" messages_expect 'web is no longer monitored: planned'
 count "remove a group and its service"
 check "the webhook got all but the test" wait_for 10 eval '[ "$(messages_count post)" = $((MAILS_READ - 1)) ]'
 require "the last group is removed" baton remove redis --yes
 check "the service's fate is stated" said 'KEEPS RUNNING on server04'
-check "one mail" messages_expect 'redis is [a-z]+: planned'
+check "one mail" messages_expect 'redis is no longer monitored: planned'
 rm "$LAB_DIR/server03/runs-batond"
 [ "$from" = tree ] || require "Baton is purged" manual_type server03 baton-servers.7 purge
 [ "$from" = tree ] || check "nothing is left on the controller" on server03 '! ls -d /etc/baton /var/lib/baton* 2>/dev/null | grep .'
