@@ -178,7 +178,8 @@ function witness.hears(from, node)
         result = connect(from, node.address, require("windows").login_ports(node)[1], {}, WAIT)
     else
         local port = node.login_port or 22
-        result = from:exec { command = remote.shell(KNOCK, node.address, tostring(port), "", "0", "", tostring(KNOCK_WAIT)),
+        local knock = remote.shell(KNOCK, node.address, tostring(port), "", "0", "", tostring(KNOCK_WAIT))
+        result = from:exec { command = knock,
             timeout = 1, query = ("knock:%d:%s"):format(port, node.address) }
     end
     return result.ok or has_no_answer(result)

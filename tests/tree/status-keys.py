@@ -27,7 +27,14 @@ VARIABLES = {
 # Keys and values of other documents that the code composes from variables, so that no call shows them.
 COMPOSED = {
     "core/dry_run/reporter.c": {"phase=planned"},
-    "core/dry_run/trial/policy_trial.c": {"is_mistake", "key=health", "key=remediation"},  # written in Lua
+    "core/dry_run/trial/policy_trial.c": {
+        "is_mistake", "key=health", "key=remediation",  # written in Lua
+        "failure=service dies", "failure=service hangs", "failure=server dies",
+    },
+    "core/programs/batond/accepted.c": {"sources"},
+    "tools/baton/backup/archive.c": {"type=file", "type=directory", "type=link"},
+    "tools/baton/try_out/validate.c": {"code=forbidden", "code=unauthorized"},
+    "tools/baton/wizard/fence/new_power.c": {"plug"},
     "tools/baton/cli/client.c": {"code=unreachable"},
     "tools/baton/wizard/new_existing.c": {"device"},
     "tools/baton/operate/move.c": {"step", "event=move", "event=step"},

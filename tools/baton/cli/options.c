@@ -174,7 +174,7 @@ const struct option_row option_rows[] = {
     {"new,add,replace",
      "set",
      {OPTION_SETTING, "NAME=VALUE", 0, 0, 0},
-     "a fence setting: of HOST, or of --fence, where\n"
+     "a fence setting: of HOST or the new fence, where\n"
      "NODE/NAME=VALUE is for one server"},
     {"add,replace,remove", "yes", FLAG(yes), "accept the plan without being asked"},
     {"new", "take-over", FLAG(take_over), "let Baton take over a running service"},
