@@ -37,7 +37,7 @@ extern const char *const config_transport_names[CONFIG_TRANSPORT_COUNT];
     "on a newer system; see baton-nodes(7)"
 
 enum config_winrm_scheme {
-    CONFIG_EITHER = 0, /* WinRM: try http first, then https */
+    CONFIG_EITHER = 0, /* WinRM: whichever the host offers */
     CONFIG_HTTP,
     CONFIG_HTTPS,
 };

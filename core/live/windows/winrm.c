@@ -41,6 +41,7 @@ static struct winrm_host *host_new(struct winrm *winrm, const struct config_node
     host->auth = node->winrm.auth;
     host->scheme = node->winrm.scheme;
     host->port = node->winrm.port;
+    host->may_upgrade = host->scheme == CONFIG_EITHER && host->port == 0;
     DL_APPEND(winrm->hosts, host);
     return host;
 }

@@ -154,7 +154,7 @@ bool winrm_gss_step(
     gss->complete = major == GSS_S_COMPLETE;
     if (GSS_ERROR(major)) {
         format_error("the login failed", major, minor, why);
-    } else if (gss->complete && !http->tls && (flags & GSS_C_CONF_FLAG) == 0) {
+    } else if (gss->complete && !winrm_http_is_verified(http) && (flags & GSS_C_CONF_FLAG) == 0) {
         snprintf(
             why, WINRM_WHY_MAX,
             "the server did not agree to encryption, so nothing was sent. Check that port %d is "

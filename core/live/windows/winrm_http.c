@@ -23,6 +23,11 @@ int winrm_http_port(const struct winrm_http *http)
     return http->tls ? CONFIG_WINRM_HTTPS_PORT : CONFIG_WINRM_HTTP_PORT;
 }
 
+bool winrm_http_is_verified(const struct winrm_http *http)
+{
+    return http->tls && !http->is_unverified;
+}
+
 void winrm_http_format_url(const struct winrm_http *http, char *url, size_t size)
 {
     const char *name = http->host->alias != NULL ? http->host->alias : http->host->address;
@@ -61,10 +66,13 @@ static CURLcode on_tls_context(CURL *easy, void *context, void *arg)
     return CURLE_OK;
 }
 
-static void set_tls_verification(CURL *easy, const struct winrm_host *host)
+static void set_tls_verification(CURL *easy, const struct winrm_http *http)
 {
-    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 1L);
-    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, host->fingerprint != NULL ? 0L : 2L);
+    const struct winrm_host *host = http->host;
+    bool checks_name = host->fingerprint == NULL && !http->is_unverified;
+
+    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, http->is_unverified ? 0L : 1L);
+    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, checks_name ? 2L : 0L);
     curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
     if (host->fingerprint != NULL) {
         curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, on_tls_context);
@@ -189,7 +197,7 @@ static void set_options(struct winrm_http *http, const struct winrm_post *post)
     curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 0L);
     curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 0L);
     curl_transfer_buffer_body(&http->transfer, WSMAN_RESPONSE_MAX);
-    set_tls_verification(easy, http->host);
+    set_tls_verification(easy, http);
 }
 
 bool winrm_http_post(struct winrm_http *http, const struct winrm_post *post, char *why, size_t size)

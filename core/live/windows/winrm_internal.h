@@ -44,6 +44,8 @@ struct winrm_host {
     enum config_winrm_auth auth;
     enum config_winrm_scheme scheme; /* http or https; CONFIG_EITHER until detected */
     int port;                        /* 0 for the scheme's default port */
+    bool may_upgrade;                /* neither scheme nor port is configured */
+    bool is_unverified;              /* https was detected, but its certificate is not trusted */
     struct winrm_shell *shells;
     struct winrm_host *prev, *next;
 };
@@ -98,11 +100,11 @@ struct winrm_http {
     struct winrm_host *host;
     winrm_http_fn *done;
     void *arg;
-    bool tls;
-    CURLSH *connection;   /* private libcurl cache that keeps the connection between requests */
-    int local_port;       /* local port, which identifies the connection */
-    bool same_connection; /* the request must reuse the previous connection */
-    bool sent;            /* the request may have reached the host */
+    bool tls, is_unverified; /* With the latter, any certificate is accepted. */
+    CURLSH *connection;      /* private libcurl cache that keeps the connection between requests */
+    int local_port;          /* local port, which identifies the connection */
+    bool same_connection;    /* the request must reuse the previous connection */
+    bool sent;               /* the request may have reached the host */
     bool busy;
     struct curl_transfer transfer;
     char binding[WINRM_BINDING_MAX]; /* TLS channel binding (RFC 5929, 4) */
@@ -120,6 +122,8 @@ struct winrm_post {
 };
 
 int winrm_http_port(const struct winrm_http *http);
+/* Returns true if TLS authenticates the host, so that messages need no encryption of their own. */
+bool winrm_http_is_verified(const struct winrm_http *http);
 void winrm_http_format_url(const struct winrm_http *http, char *url, size_t size);
 /* Starts a POST and discards the previous response. Returns false with the error in `why`. */
 bool winrm_http_post(

@@ -3,7 +3,11 @@
  * A login consists of empty requests (RFC 4559): the first discovers the host's authentication
  * schemes, and the next ones carry the tokens. Kerberos is tried if the account may be a domain
  * account. If no ticket is available or the host rejects it, the link falls back to NTLM, as
- * Windows does. With a keytab there is no fallback. */
+ * Windows does. With a keytab there is no fallback.
+ *
+ * Without a configured port, a host that answers on http is also tried on https, which hides the
+ * NTLM exchange from eavesdroppers. If its certificate can't be verified, the messages are
+ * encrypted inside TLS too, as they would be on http. */
 #include "live/request.h"
 #include "live/secret.h"
 #include "live/windows/lockout.h"
@@ -19,12 +23,19 @@
 
 #define CONNECT_MS       10000
 #define CONNECT_FIRST_MS 2500  /* connect timeout for http if https is the fallback */
+#define CONNECT_TLS_MS   1500  /* ... for https after http has answered; firewalls drop it */
 #define RESPONSE_MS      10000 /* timeout of a login step; also added to OperationTimeout */
 #define RETRY_US         20000 /* poll interval for a pending ticket or password attempt */
 #define SKEW_MAX_S       300   /* clock skew that Kerberos allows by default */
 #define SOAP             "application/soap+xml;charset=UTF-8"
 
 typedef void link_step_fn(struct winrm_link *link);
+
+enum link_upgrade {
+    UPGRADE_UNTRIED = 0,
+    UPGRADE_TRYING,
+    UPGRADE_FAILED
+}; /* from http to https */
 
 struct winrm_link {
     struct winrm_host *host;
@@ -34,6 +45,7 @@ struct winrm_link {
     struct event *timer;
     /* State of the login: */
     bool logged_in;
+    enum link_upgrade upgrade;
     bool kerberos_scheme, negotiate_scheme; /* schemes that the host offers */
     long skew_s;
     char *token;         /* next Kerberos or NTLM token to send */
@@ -124,13 +136,20 @@ __attribute__((format(printf, 2, 3))) static void fail_connection(
     schedule_callback(link, report_failure, 0);
 }
 
+static int choose_connect_ms(const struct winrm_link *link)
+{
+    if (link->upgrade == UPGRADE_TRYING) {
+        return CONNECT_TLS_MS;
+    }
+    return link->host->scheme == CONFIG_EITHER && !link->http.tls ? CONNECT_FIRST_MS : CONNECT_MS;
+}
+
 static void post_request(struct winrm_link *link, struct winrm_post *post, link_step_fn *next)
 {
     char why[WINRM_WHY_MAX];
 
     post->content_type = post->content_type != NULL ? post->content_type : SOAP;
-    post->connect_ms =
-        link->host->scheme == CONFIG_EITHER && !link->http.tls ? CONNECT_FIRST_MS : CONNECT_MS;
+    post->connect_ms = choose_connect_ms(link);
     post->timeout_ms += RESPONSE_MS;
     link->next = next;
     if (!winrm_http_post(&link->http, post, why, sizeof why)) {
@@ -239,11 +258,14 @@ static const char *get_auth_scheme(const struct winrm_link *link)
 
 static void record_login(struct winrm_link *link, const char *how)
 {
+    const char *tls =
+        link->http.is_unverified ? "encrypted, in TLS with an unverified certificate" : "in TLS";
+
     record_attempt(link, LOCKOUT_ACCEPTED);
     link->logged_in = true;
     snprintf(
         link->login, sizeof link->login, "by %s, %s, on port %d%s%.200s", how,
-        link->http.tls ? "in TLS" : "encrypted", winrm_http_port(&link->http),
+        link->http.tls ? tls : "encrypted", winrm_http_port(&link->http),
         link->fallback_reason[0] != '\0' ? "; " : "", link->fallback_reason);
 }
 
@@ -400,6 +422,8 @@ static void choose_mechanism(struct winrm_link *link)
         return;
     }
     host->scheme = link->http.tls ? CONFIG_HTTPS : CONFIG_HTTP;
+    host->is_unverified = link->http.is_unverified;
+    link->upgrade = UPGRADE_UNTRIED;
     link->kerberos_scheme = winrm_http_find_challenge(&link->http, "Kerberos") != NULL;
     link->negotiate_scheme = winrm_http_find_challenge(&link->http, "Negotiate") != NULL;
     link->skew_s = winrm_http_clock_skew_s(&link->http);
@@ -419,7 +443,9 @@ static void choose_mechanism(struct winrm_link *link)
 static void begin_authentication(struct winrm_link *link)
 {
     link->logins++;
+    link->upgrade = UPGRADE_UNTRIED;
     link->http.tls = link->host->scheme == CONFIG_HTTPS;
+    link->http.is_unverified = link->http.tls && link->host->is_unverified;
     if (link->host->auth == CONFIG_BASIC) {
         send_message(link);
     } else {
@@ -483,7 +509,7 @@ static void handle_response(struct winrm_link *link)
         (http->status != 200 && http->status != 500) || http->transfer.body_len == 0 ||
         (!sealed && strcasestr(http->transfer.body, "<html") != NULL)) {
         fail_http_status(link);
-    } else if (!sealed && !http->tls) {
+    } else if (!sealed && !winrm_http_is_verified(&link->http)) {
         fail_connection(
             link, "the response was rejected because it is not encrypted and could be forged. "
                   "Remove any proxy in between, or use https");
@@ -521,7 +547,7 @@ static void send_message(struct winrm_link *link)
     link->message.to = NULL;
     post.len = len;
     post.password = basic ? password : NULL;
-    if (!link->http.tls) {
+    if (!winrm_http_is_verified(&link->http)) {
         snprintf(
             type, sizeof type,
             "multipart/encrypted;protocol=\"%s\";boundary=\"" WSMAN_BOUNDARY "\"",
@@ -556,6 +582,43 @@ static void format_transfer_error(struct winrm_link *link, CURLcode code, char *
     snprintf(why, size, "port %d: %.160s", winrm_http_port(&link->http), error_text);
 }
 
+static void repeat_first_request(struct winrm_link *link, bool tls, bool is_unverified)
+{
+    winrm_http_close(&link->http);
+    link->http.tls = tls;
+    link->http.is_unverified = is_unverified;
+    post_request(link, &(struct winrm_post){0}, choose_mechanism);
+}
+
+/* Takes the result of a login's first request, which has no credentials. Returns true if it has
+ * repeated that request in another way. */
+static bool try_upgrade(struct winrm_link *link, CURLcode code)
+{
+    const struct winrm_http *http = &link->http;
+    bool is_winrm = code == CURLE_OK && http->status == 401;
+    bool is_untrusted = code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE;
+
+    if (link->upgrade == UPGRADE_TRYING && is_untrusted && !http->is_unverified) {
+        repeat_first_request(link, true, true);
+        return true;
+    }
+    if (link->upgrade == UPGRADE_TRYING && !is_winrm) {
+        link->upgrade = UPGRADE_FAILED;
+        repeat_first_request(link, false, false);
+        return true;
+    }
+    if (link->upgrade == UPGRADE_UNTRIED && is_winrm && !http->tls &&
+        link->host->scheme != CONFIG_HTTP) {
+        link->upgrade = UPGRADE_TRYING;
+        repeat_first_request(link, true, false);
+        return true;
+    }
+    if (!is_winrm && http->tls) { /* The listener or its certificate may have changed. */
+        link->host->scheme = CONFIG_EITHER;
+    }
+    return false;
+}
+
 /* Handles a finished WinRM request. If plain http fails or gets status 400, as on a TLS port, and
  * no scheme is configured, tries https. */
 static void on_request_done(struct winrm_http *http, CURLcode code)
@@ -569,14 +632,15 @@ static void on_request_done(struct winrm_http *http, CURLcode code)
     char why[WINRM_WHY_MAX] = "";
 
     link->unanswered = code != CURLE_OK && code != CURLE_PEER_FAILED_VERIFICATION;
+    if (link->next == choose_mechanism && link->host->may_upgrade && try_upgrade(link, code)) {
+        return;
+    }
     if (code != CURLE_OK) {
         format_transfer_error(link, code, why, sizeof why);
     }
     if (undecided && !http->tls && (code != CURLE_OK || http->status == 400)) {
         snprintf(link->fallback_reason, sizeof link->fallback_reason, "%s", why);
-        winrm_http_close(http);
-        http->tls = true;
-        post_request(link, &(struct winrm_post){0}, choose_mechanism);
+        repeat_first_request(link, true, false);
     } else if (code == CURLE_OK) {
         link->next(link);
     } else if (http->same_connection && !http->sent && code == CURLE_ABORTED_BY_CALLBACK) {

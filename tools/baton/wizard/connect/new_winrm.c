@@ -40,15 +40,18 @@ bool new_detect_winrm(struct wizard *wizard)
 void new_print_winrm(
     const struct wizard *wizard, const struct new_server *server, const char *secret, FILE *out)
 {
+    int port = (int)wizard->args->winrm_port;
+
     new_print_escaped(out, "<winrm user=\"", wizard->user, "\"");
     fprintf(out, " password=\"%s\"", secret);
     if (strchr(server->host, '.') != NULL && strcmp(server->host, server->address) != 0) {
         fprintf(out, " host=\"%s\"", server->host); /* Kerberos needs the host name */
     }
-    if (wizard->args->winrm_port != 0) {
-        fprintf(out, " port=\"%d\"", (int)wizard->args->winrm_port);
-    } else if (wizard->model != NULL && wizard->model->winrm.port != 0) {
-        fprintf(out, " port=\"%d\"", wizard->model->winrm.port);
+    if (port == 0 && wizard->model != NULL) {
+        port = wizard->model->winrm.port;
+    }
+    if (port != 0 && port != CONFIG_WINRM_HTTP_PORT) { /* That port would rule out https. */
+        fprintf(out, " port=\"%d\"", port);
     }
     fprintf(out, "/>");
 }
