@@ -1,6 +1,7 @@
 --- <fence kind="self"/>: the active node resets itself when neither the controller nor the share renews its lease.
 
 local fence_levels = require "fence_levels"
+local findings     = require "findings"
 local remote       = require "remote"
 local self_fence   = require "self_fence"
 local watcher      = require "watcher"
@@ -11,8 +12,6 @@ local LEASE = 20 -- seconds, by default
 local LEASE_MIN, LEASE_MAX = 5, 600
 local TIMEOUT = 30 -- seconds for one preflight request
 local SMB_CACHE_TIME = 2 -- seconds; twice the default of actimeo in mount.cifs(8)
-
-local FORGEABLE = '; users of the nodes can forge the lease: see "Who can change the lease" in baton-fencing(7)'
 
 local function revoke_test_lease(other, lease, grant)
     local report, why, result = watcher.send_command(other, TIMEOUT, "revoke", lease, grant + 1, grant)
@@ -81,29 +80,32 @@ local function check_controller_node(node)
 end
 
 local function make_check(fence)
+    local directory = group.share:gsub("/+$", "") .. "/.baton-fence"
     return check { name = "self-fencing", title = "the server can fence itself", timeout = 6 * TIMEOUT,
         advice = 'see "Self-fencing" in baton-fencing(7)',
         run = function(node)
             if node.is_controller then
                 return check_controller_node(node)
             end
-            local caveat = ""
+            local is_open = false
             for _, other in ipairs(group.nodes) do
                 if other ~= node then
                     local works, why, is_forgeable = test_protocol(fence:new_lease(node), node, other)
                     if not works then
                         return works, why
-                    elseif is_forgeable then
-                        caveat = FORGEABLE
                     end
+                    is_open = is_open or is_forgeable
                 end
             end
             local problem, advice = watcher.explain_unstoppable(fence.list)
             if problem then
                 return false, problem, advice
+            elseif is_open and not findings.is_accepted(directory) then
+                return false, "users other than root could undo a revocation of the lease, and defeat the fence",
+                    findings.extend_advice({ 'see "Who can change the lease" in baton-fencing(7)' }, { directory })
             end
-            return true, ("a failover waits %.0f s for the server's lease to end%s")
-                :format(self_fence.get_expiry_seconds(fence), caveat)
+            return true, ("a failover waits %.0f s for the server's lease to end")
+                :format(self_fence.get_expiry_seconds(fence))
         end }
 end
 

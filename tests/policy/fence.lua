@@ -383,6 +383,20 @@ test("self: the check outlasts an SMB client's cache, but does not pass a grant 
     equal(check_with_stale_cache "renewed", nil)
 end)
 
+test("self: a lease that other users can change fails the check, unless that is accepted", function()
+    for accepted, passes in pairs { [""] = false, ["/srv/mail/.baton-fence"] = true } do
+        local outputs = { ["watcher.arm"] = "trial 10.9.0.9 forgeable", ["watcher.disarm"] = "revoked" }
+        local host = minihost.new { group = { share = "/srv/mail/" }, answer = function(request)
+            return { out = outputs[request.effect] or "done" }
+        end }
+        local node = host.node("server01", { address = "10.9.0.1" })
+        host.node("server02", { address = "10.9.0.2" })
+        host.require "watcher".explain_unstoppable = function() end
+        host.require "setting_values".values.accepted = accepted
+        equal((make_fence(host, { kind = "self" }, {}).checks[1].run(node)), passes, accepted)
+    end
+end)
+
 test("a calibrated off waits for no answer of a silent server, but is checked against any other", function()
     for _, is_silent in ipairs { true, false } do
         local asked = 0

@@ -61,14 +61,16 @@ create_grant() {
     as=${found%%|*} directory=${found#*|}
 }
 
-# Prints "forgeable" if a user other than root can exchange .baton-fence, or if an account owns it.
-print_lease_warning() {
-    protected=$(timeout -s KILL 5 find "${directory%/.baton-fence/*}" -maxdepth 0 -user 0 ! -perm /022 2>/dev/null)
-    if [ -z "$protected" ]; then
-        echo forgeable
-    elif [ -n "$as" ] && $as id -un >/dev/null 2>&1; then
-        echo forgeable
-    fi
+# True if no account but root can change or exchange .baton-fence in the directory $1. If root can't create it there, as
+# with root_squash, Baton would use a directory of the service.
+# shellcheck disable=SC2016  # for the inner shell
+is_lease_protected() {
+    case ,$mount_options, in *,noperm,*) return 1 ;; esac
+    timeout -s KILL 5 sh -c '
+        cd -P -- "$1" || exit
+        [ -n "$(find . -maxdepth 0 -user 0 ! -perm /022)" ] || exit
+        [ -e .baton-fence ] || exec test -w .
+        [ -n "$(find .baton-fence -maxdepth 0 -type d ! -perm /022 \( -user 0 -o -nouser \))" ]' sh "$1"
 }
 
 # RefuseManualStop also keeps needrestart from restarting the unit. At a shutdown the unit of shutdown.lua stops first,
@@ -97,6 +99,8 @@ umask 077
 check_node
 if [ -z "$grant" ]; then # `baton new` only checks.
     check_share
+    is_lease_protected "$share" || fail "users other than root could undo a revocation of the lease on $share; see" \
+        '"Who can change the lease" in baton-fencing(7)'
     echo "$server"
     exit
 fi
@@ -104,7 +108,7 @@ if [ ${#grant} = 16 ]; then
     perl -e "$timer" "$group" || exit
     check_share
     create_grant
-    echo "trial $server $(print_lease_warning)"
+    echo "trial $server $(is_lease_protected "${directory%/.baton-fence/*}" || echo forgeable)"
     exit
 fi
 mkdir -p "$state" || exit

@@ -9,9 +9,9 @@ LAB_NO_HARM=yes LAB_GROUP_XML='<readiness enabled="no"/>' KERNEL_NFS_LEASE_S=15
 on() { lab_on "$1" sh -ec "$2" </dev/null; }
 lab_up redis
 on files 'sed -i s/no_root_squash/root_squash/ /etc/exports; exportfs -ra; exportfs -f'
-lab_guard "${LAB_SLOW_GUEST[@]}" fence=self
+lab_guard "${LAB_SLOW_GUEST[@]}" fence=self "accepted=$LAB_SHARE/.baton-fence"
 require "the watcher is armed with root_squash" wait_for 120 is_protected server01
-check "preflight passes with root_squash" eval "lab_preflight | tee $LAB_DIR/preflight | grep -E '^(share|self-fencing)' | not grep -v ' ok '"
+check "preflight passes, because the open lease is accepted" eval "lab_preflight | tee $LAB_DIR/preflight | grep -E '^(share|self-fencing)' | not grep -v ' ok '"
 check "preflight advises on delegations" grep '^delegations .*fs.leases-enable=0' "$LAB_DIR/preflight"
 
 cut_for() { lab_cut "$1" && sleep "$2" && lab_reconnect; }

@@ -1,6 +1,7 @@
 #!/bin/bash
 # `baton new` offers self-fencing for servers with their own kernel and an NFS share, and the result works as described.
 # new.sh covers the servers for which self-fencing is refused.
+# shellcheck disable=SC2016,SC2317  # scripts for the servers; functions for the lab
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" expect
 # shellcheck source=tests/lab/lab
@@ -15,7 +16,7 @@ flags=(--config "$dir/baton.xml" --servers "$(lab_address server01),$(lab_addres
 fence='<fence kind="self"/>'
 
 # The controller host has no systemd to start batond, so start batond here, with another group.
-lab_configure_groups <<END && LAB_GROUP=other lab_start_batond && lab_serve_on server01 || lab_broken "can't begin"
+lab_configure_groups <<END && LAB_GROUP=other lab_start_batond || lab_broken "can't begin"
 <group name="other">
   <resources><commands name="other" start="touch $dir/other" stop="rm -f $dir/other" status="test -e $dir/other || exit 3"/></resources>
   <node name="controller" address="$(lab_address controller)"><local/></node>
@@ -37,6 +38,22 @@ exit [lindex [wait] 3]
 END
 }
 
+is_refused() { ! plans --fence self --yes && printed "Who can change the lease"; }
+on_files() { # SCRIPT
+    lab_on files sh -ec "cd /srv/export; $1; exportfs -ra; exportfs -f" </dev/null &&
+        lab_each lab_on sh -c 'ls -la "$0"; echo 2 >/proc/sys/vm/drop_caches; stat --cached=never "$0"' "$LAB_SHARE" </dev/null >/dev/null
+}
+on_files 'sed -i s/no_root_squash/root_squash/ /etc/exports; install -d -o daemon data'
+check "root_squash is refused, because the service's user could change the lease" is_refused
+on_files 'install -d -o daemon .baton-fence'
+check "... also if an account owns its directory" is_refused
+on_files 'chown 60999:60999 .baton-fence'
+check "... but not with the directory that the manual describes" plans --fence self --yes
+on_files 'sed -i s/root_squash/no_root_squash/ /etc/exports; rm -r data .baton-fence; chown daemon .'
+check "a share whose top belongs to an account is refused" is_refused
+on_files 'chown root .'
+
+lab_serve_on server01 || lab_broken "the service does not start"
 check "a plan with --yes" plans --yes
 check "... offers it, with its drawback" printed "The drawback: the active server resets itself"
 check "... recommends the hypervisor's fence" printed "server01 is a virtual machine (uml)"

@@ -44,6 +44,7 @@ if [ "$export_option" = root_squash ]; then
         install -d -o 60999 -g 60999 /srv/export/.baton-fence'
 else
     lab_on_share chown redis: .
+    LAB_QUICK+=("accepted=$LAB_SHARE/.baton-fence")
 fi
 lab_on_share chmod 755 .
 require "the intruders start before Baton" lab_each start_intruders
