@@ -153,8 +153,11 @@ hyper_v() {
     start_batond
     require "batond runs" wait_for 20 test -S "$work/control.sock"
     ok "a virtual machine that is off is refused" refuses "the fence does not work for server02" "${options[@]}"
-    ok "... and nothing is left" left_nothing
     change 'lab.two_vm.state = "Running"'
+    ok "so is an unknown one" refuses "the fence does not work for server01" "${options[@]}" --set server01/vm=nosuch
+    echo wrong >"$work/wrong"
+    ok "and a wrong password" refuses "the account baton is refused" "${options[@]}" --fence-password-file "$work/wrong"
+    ok "... and nothing is left" left_nothing
     require "baton new sets up the Hyper-V fence" new "${options[@]}"
     ok "... and names its drill" printed "baton drill mail --fence"
     ok "a repetition" new "${options[@]}"
