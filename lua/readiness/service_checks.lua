@@ -90,6 +90,7 @@ local function check_data(list, services, active)
 end
 
 local DATABASES = tables.to_set { "postgresql", "mariadb", "mysql", "mysqld" }
+local STORES = tables.to_set { "redis", "redis-server", "slapd" } -- Their other instances have other files.
 
 -- A move would lead clients to a copy that accepts no writes. Waits.
 local function check_replica(r, node)
@@ -425,6 +426,7 @@ function service_checks.make(list, find_active, has_address)
             timeout = 60, run = function() return check_data(list, moving, find_active()) end })
     end
     local database = tables.find(services, function(r) return r.unit and DATABASES[r.unit:match "^%l*"] end)
+        or tables.find(services, function(r) return r.unit and STORES[r.unit:match "^[^.]*"] end)
     if database and not param.on_gain then -- That command may promote a replica.
         table.insert(checks, check { name = "no-replica", title = "the database accepts writes after a move",
             timeout = 60, run = function(node) return check_replica(database, node) end })

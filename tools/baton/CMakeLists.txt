@@ -20,6 +20,8 @@ embed(wizard/connect/new_ssh.c BATON_NEW_ASKPASS_SH wizard/scripts/new_askpass.s
 embed(wizard/connect/new_ssh.c BATON_KEYS_SH wizard/scripts/keys.sh)
 embed(wizard/connect/new_ssh.c BATON_ACCOUNT_SH wizard/scripts/account.sh)
 embed(wizard/connect/new_ssh.c BATON_UNDO_SH wizard/scripts/undo.sh)
+embed(wizard/connect/new_ssh.c BATON_DISK_MARK_SH wizard/scripts/disk_mark.sh)
+embed(wizard/connect/new_ssh.c BATON_REPLICATION_SH wizard/scripts/replication.sh)
 embed(wizard/connect/new_ssh.c BATON_POSTFIX_FILTERS_SH wizard/scripts/postfix_filters.sh)
 embed(wizard/connect/new_ssh.c BATON_POSTFIX_QUEUE_SH wizard/scripts/postfix_queue.sh)
 embed(wizard/write/new_queue.c BATON_MAIL_COMMON_SH ../../lua/scripts/mail/common.sh)

@@ -8,6 +8,20 @@ mariadb* | mysql*)
     case $answer in 1 | ON) echo 'read_only is set' ;; esac
     exit 0
     ;;
+redis*)
+    if grep -Eiqs '^(replicaof|slaveof)[[:space:]]' /etc/redis/redis.conf; then
+        echo 'redis.conf has replicaof'
+    fi
+    exit 0
+    ;;
+slapd*)
+    set -- /etc/ldap/slapd.d /etc/ldap/slapd.conf /etc/openldap/slapd.d /etc/openldap/slapd.conf
+    if grep -REiqs '^(olcSyncrepl:|syncrepl[[:space:]])' "$@" &&
+        ! grep -REiqs '^(olc)?(multiprovider|mirrormode):?[[:space:]]+(on|true|yes)' "$@"; then
+        echo 'syncrepl without multiprovider'
+    fi
+    exit 0
+    ;;
 postgresql@*)
     cluster=${1#*@}
     cluster=${cluster%.service}

@@ -45,7 +45,7 @@ on server02 "data=\$(pg_conftool -s show data_directory); rm -r \$data
     runuser -u postgres -- pg_basebackup -c fast -R -h $(lab_address server01) -D \$data; systemctl start postgresql"
 LAB_GROUP=db
 check "a database with a replica is refused" not new --unit postgresql
-check "... with the reason" has_said 'server02: the database is a read-only replica'
+check "... with the reason" has_said 'Baton promotes no'
 check "... and the replica keeps running" on server02 'pg_isready'
 
 check "sshd is not stopped on the standby" not new --unit ssh

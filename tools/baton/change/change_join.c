@@ -270,6 +270,70 @@ static bool check_group(struct change *change, const char *group)
     return ok;
 }
 
+/* Returns the block device that a resource mounts, or NULL. */
+static const char *get_device(const struct site_element *resource)
+{
+    bool mounts = text_equals(site_element_attribute(resource, "agent"), "Filesystem");
+
+    for (int i = 0; mounts && i < resource->n_settings; i++) {
+        const struct world_pair *setting = &resource->setting[i];
+
+        if (text_equals(setting->name, "device") && strncmp(setting->value, "/dev/", 5) == 0) {
+            return setting->value;
+        }
+    }
+    return NULL;
+}
+
+/* The active node is the wizard's second server meanwhile. */
+static bool check_disk(struct change *change, const struct config_node *active, const char *device)
+{
+    struct wizard *wizard = &change->wizard;
+    struct new_server *server = &wizard->server[1];
+    bool ok;
+
+    if (!new_add_server(wizard, active->address)) {
+        return false;
+    }
+    server->facts = json_object();
+    text_copy(server->name, sizeof server->name, active->name);
+    ok = new_ssh_reuse_login(wizard, server, active, true)
+             ? new_check_shared_disk(wizard, device, false)
+             : new_fail(
+                   wizard, BATON_IO, "can't log in to %s, to compare %s with its disk",
+                   active->name, device);
+    new_ssh_log_out(wizard, server);
+    json_decref(server->facts);
+    *server = (struct new_server){0};
+    wizard->n_servers--;
+    return ok;
+}
+
+/* While the service is down, the new server may be the only way to bring it back. */
+static bool check_disks(struct change *change, int index)
+{
+    const struct config_group *group = change->group[index];
+    int owner = change_find_owner(change, index);
+    bool can_compare = owner != GROUP_NOBODY && group->node[owner].transport == CONFIG_SSH &&
+                       text_equals(json_text_at(change_get_status(change, index), "serves"), "yes");
+
+    if (change->is_reinstalled && change_runs_on_old(change, index)) {
+        return true;
+    }
+    for (int i = 0; i < group->n_resources; i++) {
+        const char *device = get_device(&group->resource[i]);
+
+        if (device != NULL && !can_compare) {
+            fprintf(
+                change->wizard.out, "warning: no node serves %s, so Baton can't compare %s.\n",
+                group->name, device);
+        } else if (device != NULL && !check_disk(change, &group->node[owner], device)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool stop_units(struct change *change)
 {
     change->wizard.server->stopped = json_array_size(change->running) > 0;
@@ -294,7 +358,7 @@ bool change_prepare_server(struct change *change)
         ok = install_login(change, node);
         if (ok && !change->is_renumbered) {
             ok = new_expect_preflight(wizard, wizard->server, node->ssh.user, group) &&
-                 check_group(change, group) && new_hold_signals(wizard);
+                 check_group(change, group) && new_hold_signals(wizard) && check_disks(change, i);
         }
     }
     if (ok && !change->is_reinstalled) {

@@ -90,7 +90,7 @@ bool change_inspect_units(struct change *change, const char *units)
             floating);
     }
     if (!new_prepare_askpass(wizard) || !connect_servers(change) || !new_set_units(wizard, units) ||
-        !find_owner(change)) {
+        !new_check_replication(wizard) || !find_owner(change)) {
         return false;
     }
     new_sum_up_units(wizard);

@@ -83,6 +83,9 @@ static void print_plan(const struct wizard *wizard)
     new_print_mail_plan(wizard);
     new_print_queue_plan(wizard);
     fprintf(out, "  - check the servers, and undo these changes if a check fails\n");
+    if (wizard->shape == NEW_DISK && new_get_fact(wizard, "drbd", NEW_AGREED) == NULL) {
+        fprintf(out, "  - write a test mark to %s, which all servers must see\n", wizard->device);
+    }
     new_print_service_plan(wizard);
     fprintf(
         out, "  - write the group %s to %s, and its policy to %s\n", wizard->group, wizard->file,
@@ -209,12 +212,23 @@ int new_report_checks(struct wizard *wizard, const json_t *checks)
     static const char *const by_set_up[] = {
         "failover-config", "failover-same", "share-used", "paths", "ports", "iis", "probes", NULL};
     static const char *const warnings[] = {
-        "announced",     "source-address",   "other-holders",
-        "clock",         "same-software",    "same-postfix",
-        "same-dovecot",  "same-users",       "soft-bounce",
-        "same-settings", "dependents",       "same-files",
-        "local-data",    "floating-answers", "service-certificate",
-        "firewall",      "disk-users",       NULL};
+        "announced",
+        "source-address",
+        "clock",
+        "same-software",
+        "same-postfix",
+        "same-dovecot",
+        "same-users",
+        "soft-bounce",
+        "same-settings",
+        "dependents",
+        "same-files",
+        "local-data",
+        "floating-answers",
+        "service-certificate",
+        "firewall",
+        "disk-users",
+        NULL};
     const json_t *check;
     int failed = 0;
     size_t i;
@@ -285,6 +299,9 @@ static bool apply_plan(struct wizard *wizard)
              new_expect_preflight(wizard, server, server->account, wizard->group);
     }
     ok = ok && new_hold_signals(wizard) && run_preflight(wizard) && new_hold_signals(wizard);
+    if (ok && wizard->shape == NEW_DISK) {
+        ok = new_check_shared_disk(wizard, wizard->device, true) && new_hold_signals(wizard);
+    }
     ok = ok && new_stop_standbys(wizard) && new_share_queue(wizard) && new_start_service(wizard);
     ok = ok && new_restore_autostart(wizard) && new_commit_config(wizard);
     new_release_signals();

@@ -503,6 +503,14 @@ bool new_control_units(
     struct wizard *wizard, struct new_server *server, const char *verb, const char *units);
 bool new_control_service(struct wizard *wizard, struct new_server *server, const char *verb);
 
+/* ---- inspect/new_copies.c ---- */
+
+/* Fails if a unit that would be stopped on the standbys replicates itself. The shape is final. */
+bool new_check_replication(struct wizard *wizard);
+/* Fails unless all servers see what one writes to the device. `may_mount` requires that no other
+ * machine can use the device. */
+bool new_check_shared_disk(struct wizard *wizard, const char *device, bool may_mount);
+
 /* ---- inspect/new_facts.c ---- */
 
 /* A fact is a line "NAME FIELD…" in the report of an inspection function. */

@@ -59,14 +59,6 @@ bool new_set_disk(struct wizard *wizard, const char *answer)
         !new_check_fact(wizard, "fstype", NEW_UNOPPOSED, "the type of file system", advice)) {
         return false;
     }
-    if (new_get_fact(wizard, "drbd", NEW_AGREED) == NULL &&
-        new_get_fact(wizard, "serial", NEW_REPORTED) == NULL) {
-        fprintf(
-            wizard->out,
-            "warning: Baton can't tell whether %s is one disk, or a clone on each server. Make "
-            "sure that it is shared.\n",
-            wizard->device);
-    }
     return new_get_fact(wizard, "fstype", NEW_UNOPPOSED) != NULL ||
            new_fail(
                wizard, BATON_REFUSED,

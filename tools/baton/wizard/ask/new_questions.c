@@ -330,7 +330,7 @@ static bool prompt_resources(struct wizard *wizard)
 {
     bool has_share = wizard->shape == NEW_SHARE; /* A hot standby changes the shape. */
 
-    if (!new_prompt_mail_policy(wizard)) {
+    if (!new_prompt_mail_policy(wizard) || !new_check_replication(wizard)) {
         return false;
     }
     new_sum_up_units(wizard);
