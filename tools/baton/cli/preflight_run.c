@@ -11,6 +11,7 @@
 #include "readiness/etcd_health.h"
 #include "readiness/readiness_facts.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -247,6 +248,7 @@ json_t *preflight_run_some(
     json_t *checks, *check;
     size_t i;
 
+    assert(context->n_groups == 1);
     prepare_checks(&preflight);
     preflight.total = 0;
     checks = list_checks(preflight.run);
