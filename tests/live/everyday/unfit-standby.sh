@@ -33,7 +33,7 @@ lab_on server03 sed -i "s,</policy>,<set name=\"on_gain\" value=\"$route\"/>&," 
 has_route() { on server02 'ip route | grep 192.0.2.9'; }
 lab_baton reload >/dev/null
 require "on_gain adds a route from the floating address" wait_for 20 has_route
-lab_baton restart --wait >/dev/null
+require "the service restarts" lab_baton restart
 check "... and again after a restart" wait_for 20 has_route
 require "the group is removed" lab_baton remove shop --yes
 

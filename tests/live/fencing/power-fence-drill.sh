@@ -42,6 +42,7 @@ require "the standby takes over" wait_for 60 lab_is_active server02
 lab_boot server01
 check "the drill passes when the node has booted" wait $drill
 check "the drill reports that the node was fenced" grep "server01 was fenced, and has booted again" "$LAB_DIR/drill"
-check "the checks have run" grep " ready: all .* checks passed" "$LAB_DIR/drill"
+check "the checks have run" wait_for 60 lab_log_has "all .* checks passed"
 check "the drill lists no finding about the node that it has switched off" not grep "unready: .*server01" "$LAB_DIR/drill"
+check "... nor does the log" not lab_log_has "event=unready .*server01"
 check "the service is back" wait_for 30 lab_all_well server01
