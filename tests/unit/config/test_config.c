@@ -34,6 +34,16 @@ TEST(the_smallest_configuration_has_defaults)
     ck_assert_str_eq(config->group[0].policy_file, get_path("p.lua"));
 }
 
+TEST(repeated_elements_need_not_be_adjacent)
+{
+    expect_loads(
+        GROUP("<resources><unit name='a.service'/></resources>"
+              "<fence kind='hook'/><require port='1'/><ping-host address='10.9.0.7' port='1'/>"
+              "<node name='c' address='10.9.0.3' priority='3'><ssh/></node>" POLICY NODES
+              "<fence kind='arp'/><require port='2'/><ping-host address='10.9.0.8' port='1'/>"));
+    ck_assert_int_eq(config->group[0].n_nodes, 3);
+}
+
 TEST(all_settings_are_parsed)
 {
     const struct config_group *g;
@@ -926,7 +936,6 @@ TEST(schema_rejects_the_same_structural_errors)
         TOP("<log to='printer'/>"),
         TOP("<log/><log/>"),
         TOP("<control/>"),
-        GROUP(NODES),
         GROUP(POLICY),
         TOP("<state keep='7 days'/>"),
         GROUP("<policy file='p.lua' memory='4MB'/>" NODES),
