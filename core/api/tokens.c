@@ -17,6 +17,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define PREFIX         "baton_"
 #define RANDOM_BYTES   20
 #define FILE_BYTES_MAX ((size_t)256 * 1024) /* size limit of the API token file */
 
@@ -245,7 +246,7 @@ enum baton_err tokens_add(
         return baton_fail(
             error, BATON_IO, "OpenSSL can't generate random bytes for the token; try again");
     }
-    encode_hex(bytes, sizeof bytes, text + snprintf(text, TOKEN_TEXT_SIZE, "baton_"));
+    encode_hex(bytes, sizeof bytes, text + snprintf(text, TOKEN_TEXT_SIZE, PREFIX));
     memset(token, 0, sizeof *token);
     snprintf(token->name, sizeof token->name, "%s", name);
     token->may_act = may_act;
@@ -282,6 +283,14 @@ enum baton_err tokens_remove(struct tokens *tokens, const char *name, struct bat
         return BATON_IO;
     }
     return BATON_OK;
+}
+
+bool tokens_has_form(const char *text)
+{
+    size_t len = strcspn(text, "\n");
+
+    return len == strlen(PREFIX) + (size_t)2 * RANDOM_BYTES && strlen(text) <= len + 1 &&
+           strncmp(text, PREFIX, strlen(PREFIX)) == 0;
 }
 
 int tokens_count(const struct tokens *tokens)

@@ -45,5 +45,8 @@ enum baton_err tokens_add(
     char text[TOKEN_TEXT_SIZE], struct baton_error *error);
 enum baton_err tokens_remove(struct tokens *tokens, const char *name, struct baton_error *error);
 
+/* Returns true if `text` is one line with the form of a token, valid or not. */
+bool tokens_has_form(const char *text);
+
 int tokens_count(const struct tokens *tokens);
 const struct token *tokens_get(const struct tokens *tokens, int index);

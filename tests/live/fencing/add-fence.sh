@@ -71,9 +71,14 @@ ok "so is an endless one" not run_baton token add ann --role operator
 ok "a file that can't be written leaves no token" not run_baton token add eye --role observer --out "$work/no/token"
 install -m 644 /dev/null "$work/public"
 ok "nor does one that everybody can read" not run_baton token add eye --role observer --out "$work/public"
+install -m 600 /dev/stdin "$work/notes" <<<precious
+ok "nor does one with other content" not run_baton token add eye --role observer --out "$work/notes"
+ok "... which is kept" grep -x precious "$work/notes"
 ok "a token is written to a file" run_baton token add eye --role observer --out "$work/token"
 ok "... for its owner alone" test "$(stat -c %a "$work/token")" = 600
 ok "a repetition" run_baton token add eye --role observer --out "$work/token"
 ok "... keeps the file" grep -x 'baton_[0-9a-f]\{40\}' "$work/token"
 ok "... and fails without it" not run_baton token add eye --role observer --out "$work/other"
+ok "... or with other content" not run_baton token add eye --role observer --out "$work/notes"
+ok "a new token replaces an old one" run_baton token add ear --role observer --out "$work/token"
 echo "$passed passed, 0 failed"

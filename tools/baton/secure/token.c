@@ -1,8 +1,10 @@
 /* baton token: adds, lists and removes access tokens for the web page and the API. */
 #include "baton/cli/baton.h"
 
+#include "api/tokens.h"
 #include "base/spelling.h"
 #include "base/text.h"
+#include "system/input/text_file.h"
 
 #include <errno.h>
 #include <libsmartcols.h>
@@ -103,6 +105,21 @@ static bool is_public(const char *file)
     return stat(file, &status) == 0 && S_ISREG(status.st_mode) && (status.st_mode & S_IROTH) != 0;
 }
 
+static bool has_other_content(const char *path)
+{
+    struct text_file_options options = {.max = TOKEN_TEXT_SIZE};
+    struct text_file file;
+    struct stat status;
+    bool is_token;
+
+    if (stat(path, &status) != 0 || !S_ISREG(status.st_mode) || status.st_size == 0) {
+        return false;
+    }
+    is_token = text_file_read(path, options, &file) == BATON_OK && tokens_has_form(file.text);
+    text_file_wipe(&file);
+    return !is_token;
+}
+
 static int request_token(const struct args *args, json_t *request)
 {
     int code;
@@ -133,6 +150,11 @@ int command_token_add(const struct args *args)
     }
     if (args->expires != NULL && parse_expiry(args->expires, &expires_ms, &error) != BATON_OK) {
         return print_error(args, BATON_USAGE, "usage", "--expires %s", error.text);
+    }
+    if (args->out != NULL && has_other_content(args->out)) {
+        return print_error(
+            args, BATON_NO, "refused", "%s exists, and holds no token. Name another file",
+            args->out);
     }
     if (args->out != NULL && is_public(args->out)) {
         return print_error(
