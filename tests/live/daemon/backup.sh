@@ -54,6 +54,7 @@ expect "it is private" test "$(stat -c %a "$archive")" = 600
 expect "tar reads it" tar -tf "$archive" "${work#/}/state/journal.db"
 expect "it replaces an earlier backup" run_baton backup --config "$config" "$archive"
 expect "... but no other file" eval "! run_baton backup --config $config $config && grep 'is no backup' $work/refused"
+expect "- is not standard output" eval "(cd $work && ! run_baton backup --config $config - && test ! -e ./-)"
 expect "no restore while batond runs" eval "! restore $archive --yes --force && grep 'batond is running' $work/refused"
 expect "the maintenance ends" run_baton maintenance files server02 --end
 stop

@@ -353,6 +353,10 @@ static bool may_replace_archive(struct backup *backup)
     bool may_replace;
     int fd;
 
+    if (strcmp(backup->file, "-") == 0) {
+        return backup_fail(
+            backup, BATON_REFUSED, "a backup can't go to standard output. Name a file");
+    }
     if (lstat(backup->file, &status) != 0) {
         return true;
     }
