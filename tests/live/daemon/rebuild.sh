@@ -89,6 +89,7 @@ on server04 'for name in one two three; do useradd --system $name; done'
 require "Baton is installed on another machine" lab_install_baton server04
 require "the restore" on server04 "$(manual_example baton-servers.7 guide restore | head -n 1)"
 advice=$(grep -m 1 '^ *sed ' "$LAB_DIR/output")
+check "... names a replaced key as a cause too" output_has "key was replaced after this backup"
 check "the servers refuse the new address" not has_access
 for server in "${LAB_NODES[@]}"; do
     require "the printed command runs on $server" on "$server" "${advice:?}"

@@ -85,6 +85,7 @@ static void try_logins(struct backup *backup, struct context *context)
     const json_t *old_addresses = json_object_get(backup->manifest, "addresses");
     struct logins logins = logins_list(context->config);
     char source[NI_MAXHOST];
+    bool is_denied = false;
 
     logins_run(&logins, context, NULL);
     for (const struct login *login = logins.login; login < logins.login + logins.count; login++) {
@@ -92,9 +93,15 @@ static void try_logins(struct backup *backup, struct context *context)
             continue;
         }
         backup_add_note(backup, "Baton can't log in to %s: %s", login->node->name, login->detail);
+        is_denied = is_denied || (login->is_denied && login->node->ssh.identity != NULL);
         if (find_source(login->node, source) && json_object_get(old_addresses, source) == NULL) {
             advise_on_address(backup, login, source, context->config->pool != NULL);
         }
+    }
+    if (is_denied) {
+        backup_add_note(
+            backup, "If the ssh key was replaced after this backup, restore a newer one. Or add "
+                    "the restored key to each server's authorized_keys, and run: baton rotate-key");
     }
     free(logins.login);
 }
