@@ -12,7 +12,8 @@ export PATH=$build/tools/baton:$PATH BATON_SOCKET=$work/control.sock LC_ALL=C.UT
 
 print_example() { # NAME
     awk -v mark="<!-- example: file $1 -->" '$0 == mark { found = 1 } found && /^```/ { if (on++) exit; next } on' \
-        "$here/../../../tools/manual/how-to/baton-scripts.7.md" | sed "s,/etc/baton,$work,g" | grep ''
+        "$here/../../../tools/manual/how-to/baton-scripts.7.md" |
+        sed "s,baton preflight,& --config /etc/baton/baton.xml,; s,/etc/baton,$work,g" | grep ''
 }
 says() { grep -qE -- "$1" "$work/said.log" || fail "no '$1'"; }
 passes() { "$@" </dev/null >"$work/said.log" 2>&1 || fail "fails: $*"; }
@@ -65,6 +66,8 @@ revert && sed -i 's,<unit [^>]*>,,' baton.xml
 fails "${ci[@]}" && says 'if the service dies, the service stays down'
 revert && sed -i 's,</resources>,&<requir/>,' baton.xml
 fails "${ci[@]}" && says 'baton.xml:[0-9]+: .*requir'
+revert && sed -i 's,<fence kind="hook"/>,,' baton.xml
+fails "${ci[@]}" && says 'baton.xml: good'
 revert && rm redis.lua
 fails "${ci[@]}" && says 'there is no .*redis.lua'
 
@@ -105,9 +108,9 @@ fails baton validate tmp1 && says 'will be installed: --as'
 # ---- Ansible ----
 
 echo 'return policy { extends = "default", transitions = { failback = false } }' >redis.lua
-passes playbook && says 'changed=3 .*failed=0'
+fails playbook && says 'changed=3 .*failed=1' && says 'ssh to server01 failed' # Only its last task needs the nodes.
 has_unit cron.service || fail "the playbook has not changed the group"
-passes playbook && says 'changed=0 .*failed=0'
+fails playbook && says 'ok=2 +changed=0 '
 installed=$(cksum ../baton.xml ../redis.lua)
 sed -i 's,</resources>,&<requir/>,' baton.xml
 fails playbook && says 'requir'
