@@ -174,7 +174,8 @@ function Queue:update(node)
         lasting = math.max(track.deferred.resting + (is_stopped and reading.moving or 0), blocked),
         seen_at = math.floor(wall()), directory = reading.directory, is_shared = reading.is_shared,
         is_stopped = is_stopped, was_active = is_active }
-    if track.state.count == 0 and blocked == 0 then
+    -- A planned move of a cold pair relies on knowing where the queue is.
+    if track.state.count == 0 and blocked == 0 and not self.is_moved then
         track.resumes_at = now() + (IDLE_RUNS[is_active and "active" or "standby"] - 0.5) * EVERY
     end
     return nil

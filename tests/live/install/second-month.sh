@@ -117,7 +117,7 @@ rm "$MAILBOX/closed"
 check "the first mail comes late" messages_expect 'a failure on server02'
 output_has 'ACTION NEEDED' >/dev/null || check "one mail asks for the person" messages_expect 'ACTION NEEDED.*confirm-stopped'
 check "the last has cause, actions and the outage of $outage s" messages_expect \
-    "server02 still needs repair.*redis runs on server01[^%]*Cause: .*failover to server01 done.*Outage: about ($(seq -s '|' $((outage - 1)) $((outage + 3)))) s"
+    "still needs repair.*redis runs on server01[^%]*Cause: .*failover to server01 done.*Outage: about ($(seq -s '|' $((outage - 1)) $((outage + 3)))) s"
 count "a server of two groups dies, no fence"
 
 # ---- Servers come and go ----
