@@ -41,7 +41,9 @@ static void date_change(
         next->began_ms = outage->began_ms + offset_ms;
     } else if (span->state == SPAN_DOWN && next->state == SPAN_UP) {
         next->began_ms = outage->ended_ms + offset_ms;
-        span->state = outage->is_proven ? SPAN_DOWN : SPAN_UNREACHABLE;
+    }
+    if (span->state == SPAN_DOWN && next->state != SPAN_DOWN && !outage->is_proven) {
+        span->state = SPAN_UNREACHABLE;
     }
     next->began_ms = MAX(next->began_ms, span->began_ms + 1);
     next->ended_ms = MAX(next->ended_ms, next->began_ms);
