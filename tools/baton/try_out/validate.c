@@ -369,6 +369,7 @@ static int print_result(const struct validation *check, const struct baton_error
             return print_error(args, BATON_NO, baton_err_name(error->code), "%s", error->text);
         }
         printf("%s: good; %s\n", file, describe_outcome(check));
+        puts("No server or fence was contacted. After a reload, `baton preflight` tries them.");
         return BATON_DONE;
     }
     result = json_pack(
