@@ -1,9 +1,19 @@
-cmake_minimum_required(VERSION 3.20...3.25)
+cmake_minimum_required(VERSION 4.4)
 project(baton VERSION 3.3.0 LANGUAGES C DESCRIPTION "Failover controller: one service, exactly one server")
 
 include(GNUInstallDirs)
 
-set(CMAKE_C_STANDARD 11)
+# Clang builds the sanitizers and the fuzzers.
+set(oldest_GNU 16)
+set(oldest_Clang 22)
+set(oldest ${oldest_${CMAKE_C_COMPILER_ID}})
+if(NOT oldest OR CMAKE_C_COMPILER_VERSION VERSION_LESS oldest)
+  message(FATAL_ERROR "Baton needs GCC ${oldest_GNU} or Clang ${oldest_Clang}, but ${CMAKE_C_COMPILER} is "
+                      "${CMAKE_C_COMPILER_ID} ${CMAKE_C_COMPILER_VERSION}. Set CC, and use a new build folder")
+endif()
+
+set(CMAKE_C_STANDARD 23)
+set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 if(NOT CMAKE_BUILD_TYPE)
@@ -25,8 +35,8 @@ add_compile_options(-Wall -Wextra -Wshadow -Wpointer-arith -Wstrict-prototypes -
 if(CMAKE_C_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-Wno-format-truncation)
 endif()
-# Warnings are errors for the compilers of Debian 12 and for gcc of Debian 13. Others may warn, and build all the same.
-if(NOT DEFINED CMAKE_COMPILE_WARNING_AS_ERROR AND "${CMAKE_C_COMPILER_ID} ${CMAKE_C_COMPILER_VERSION}" MATCHES "^(GNU 1[24]|Clang 14)\\.")
+# Warnings are errors for these two versions. Later ones may warn, and build all the same.
+if(NOT DEFINED CMAKE_COMPILE_WARNING_AS_ERROR AND CMAKE_C_COMPILER_VERSION MATCHES "^${oldest}\\.")
   set(CMAKE_COMPILE_WARNING_AS_ERROR ON)
 endif()
 if(BATON_SANITIZE)
@@ -38,7 +48,7 @@ if(BATON_SANITIZE)
   endif()
 elseif(CMAKE_BUILD_TYPE STREQUAL "Release")
   add_compile_options(-fstack-protector-strong -D_FORTIFY_SOURCE=2 -fPIE)
-  add_link_options(-pie -Wl,-z,relro -Wl,-z,now)
+  add_link_options($<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-pie> -Wl,-z,relro -Wl,-z,now)
 endif()
 if(BATON_COVERAGE)
   # All processes of a program update one file of counters.

@@ -305,7 +305,7 @@ int command_complete(const struct args *args, int n, char **words)
         return BATON_NO;
     }
     parse_words(&typed, n - 1, words);
-    if (typed.value_of == NULL && strncmp(current, "--", 2) == 0 && equals != NULL) {
+    if (typed.value_of == NULL && equals != NULL && strspn(current, "-") >= 2) {
         char option[WORD_SIZE];
 
         snprintf(option, sizeof option, "%.*s", (int)(equals - current - 2), current + 2);
