@@ -586,6 +586,7 @@ function failover_config(text, settings) end
 function to_base64(bytes) end
 
 --- Returns the text of a file in the library's directory "scripts". Its header comment and final newline are removed.
+--- A shell script loses each line that begins with "# ", also in a string.
 --- Available only while the policy is loaded. Raises an error if the file does not exist.
 ---@param name string  such as "dovecot/status.sh", "iis/status.ps1" or "watcher/timer.pl"
 ---@return string

@@ -261,6 +261,23 @@ static bool is_valid_script_name(const char *name)
            strcmp(suffix, ".pl") == 0 || strcmp(suffix, ".awk") == 0;
 }
 
+/* Removes the lines that are only a comment, and returns the new length. Each group keeps its own
+ * copy of a script, and comments are a quarter of that. */
+static size_t remove_comment_lines(char *text, size_t len)
+{
+    size_t kept = 0, line_len;
+
+    for (const char *line = text; line < text + len; line += line_len) {
+        line_len = strcspn(line, "\n");
+        line_len += line + line_len < text + len;
+        if (strncmp(line + strspn(line, " "), "# ", 2) != 0) {
+            memmove(text + kept, line, line_len);
+            kept += line_len;
+        }
+    }
+    return kept;
+}
+
 int module_script_file(lua_State *L)
 {
     struct policy *policy = host_get_policy(L);
@@ -283,6 +300,9 @@ int module_script_file(lua_State *L)
         return host_raise_error(L, "script_file: %s", error.text);
     }
     module_hash_source(policy, text, len);
+    if (strcmp(strchr(name, '.'), ".sh") == 0) {
+        len = remove_comment_lines(text, len);
+    }
     begin = text;
     end = begin + len - (len > 0 && begin[len - 1] == '\n');
     while ((line_end = memchr(begin, '\n', (size_t)(end - begin))) != NULL && begin[0] == '#') {
