@@ -17,7 +17,7 @@ manual_allow_ssh server03
 power=/var/lib/baton-hooks
 control() { lab_on server03 sh -ec "$1" </dev/null; }
 set_power() { printf %s "$2" | lab_write server03 "$power/$1" && control "chown -R baton-hooks: $power"; } # SERVER STATUS
-set_power server01 on && set_power server02 on && lab_serve_on server01 || lab_broken "can't begin"
+{ set_power server01 on && set_power server02 on && lab_serve_on server01; } || lab_broken "can't begin"
 
 site=(records --servers "$(lab_address server01),$(lab_address server02)" --user admin --unit records
     --port "$SERVICE_PORT" --address "$LAB_FLOATING" --share "$LAB_SHARE" --take-over)

@@ -23,7 +23,8 @@ is_shared() { # DEVICE USE
 }
 
 for type in 'ext4 -F' 'xfs -f'; do
-    on server01 "mkfs.$type -q /dev/ubdb" && on server02 'head -c 20M /dev/ubdb >/dev/null' || lab_broken "can't make $type"
+    on server01 "mkfs.$type -q /dev/ubdb" || lab_broken "can't make $type"
+    on server02 'head -c 20M /dev/ubdb >/dev/null' || lab_broken "can't read the disk"
     check "$type that is not mounted" is_shared /dev/ubdb idle
     check "... is not mounted if another server may use it" not is_shared /dev/ubdb used
     on server01 'mkdir -p /srv/data; mount /dev/ubdb /srv/data'

@@ -23,7 +23,7 @@ said() { has_text "$1" "$LAB_DIR/said" || ! cat "$LAB_DIR/said"; }
 # The lab's client uses a service that Baton does not guard.
 lab_up records
 lab_serve_on server01
-lab_install_baton server03 && manual_allow_ssh server03 || lab_broken "can't install the controller"
+{ lab_install_baton server03 && manual_allow_ssh server03; } || lab_broken "can't install the controller"
 : >"$LAB_DIR/server03/runs-batond"
 
 # ---- A service that replicates itself -----------------------------------------------------------
@@ -102,10 +102,12 @@ on server02 'rm /etc/rc.local'
 
 attach_disk() { on "$1" "rm -f /dev/disk0; mknod /dev/disk0 b $(stat --format '%Hr %Lr' "$2")"; } # SERVER DEVICE
 has_no_mark() { on server01 'ls -A /srv/data' | diff - <(echo lost+found); }
-mkdir "$LAB_DIR/files" && lab_make_loop_disk "$LAB_DIR/files" && cp "$LAB_DIR/disks/loop" "$LAB_DIR/disks/clone" &&
+# shellcheck disable=SC2153  # the lab sets LAB_LOOP
+if ! { mkdir "$LAB_DIR/files" && lab_make_loop_disk "$LAB_DIR/files" && cp "$LAB_DIR/disks/loop" "$LAB_DIR/disks/clone" &&
     clone=$(losetup --find --show "$LAB_DIR/disks/clone") && exec {holder}<"$clone" && losetup --detach "$clone" &&
-    attach_disk server01 "$LAB_LOOP" && attach_disk server02 "$clone" && attach_disk server03 "$clone" ||
+    attach_disk server01 "$LAB_LOOP" && attach_disk server02 "$clone" && attach_disk server03 "$clone"; }; then
     lab_broken "there is no loop device"
+fi
 store+=(--device /dev/disk0 --directory /srv/data)
 check "a clone is refused" refuses "server02 does not see what server01 has written" new "${store[@]}"
 require "... and the disk stays unmounted" not on server01 'findmnt /srv/data'

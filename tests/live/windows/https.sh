@@ -6,6 +6,7 @@
 . "$(dirname "$0")/../../able" nft ss
 # shellcheck source=tests/live/support/windows-test
 . "$(dirname "$0")/../support/windows-test" "$@"
+# shellcheck disable=SC2119  # hosts_configure needs no arguments
 hosts_start && hosts_as_version_16 && hosts_configure && change 'lab.hurry() lab.open_ports()' || exit 1
 sed -i 's/ port="5985"//' "$work/baton.xml"
 nft 'add table inet lab; add chain inet lab input { type filter hook input priority 0; }
