@@ -138,7 +138,7 @@ static enum world_outcome interpret_token(struct node_call *call, struct world_r
     bool answered = result->code == 0 || result->code == CODE_NO;
     int end = 0;
 
-    /* NOLINTNEXTLINE(cert-err34-c): the widths exclude an overflow */
+    /* NOLINTNEXTLINE(*-string-to-number-conversion): the widths exclude an overflow */
     sscanf(result->out, "%18" SCNd64 "%*1[ ]%16" SCNx64 "%n", &token->epoch, &token->token, &end);
     if (!answered || end == 0 || result->out[end] != '\0' || token->epoch < 0 ||
         token->epoch > call->epoch + EPOCH_LEAD_MAX) {

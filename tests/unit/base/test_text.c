@@ -124,7 +124,7 @@ TEST(a_file_that_is_too_long_is_not_read)
     ck_assert_ptr_nonnull(file);
     fputs("[7]      ", file);
     fflush(file);
-    rewind(file);
+    ck_assert_int_eq(fseek(file, 0, SEEK_SET), 0);
     ck_assert_ptr_null(json_file_read(fileno(file), 8, &why));
     ck_assert_str_eq(why.text, "is larger than 8 bytes; is it the right file?");
     list = json_file_read(fileno(file), 9, &why);

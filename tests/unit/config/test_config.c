@@ -255,6 +255,7 @@ TEST(relative_paths_are_made_absolute)
     ck_assert_int_eq(chdir(directory), 0);
     ck_assert_msg(
         config_load("baton.xml", &config, &load_error) == BATON_OK, "%s", load_error.text);
+    ck_assert_ptr_nonnull(before);
     ck_assert_int_eq(chdir(before), 0);
     free(before);
     ck_assert_str_eq(config->state_directory, get_path("s"));

@@ -311,7 +311,7 @@ static int require_probe(lua_State *L, int index, const char *name)
     int i = names_find(NAMES_OF(rules->probe, rules->n_probes), name);
 
     if (i < 0) {
-        table_raise_error(
+        return table_raise_error(
             L, index, "the probe %s can't be removed: a resource or requirement uses it", name);
     }
     return i;

@@ -29,7 +29,8 @@ static char *read_file(const char *file, size_t *len)
     }
     fseek(f, 0, SEEK_END);
     size = ftell(f);
-    rewind(f);
+    ck_assert_int_ge(size, 0);
+    ck_assert_int_eq(fseek(f, 0, SEEK_SET), 0);
     text = malloc((size_t)size + 1);
     ck_assert_ptr_nonnull(text);
     *len = fread(text, 1, (size_t)size, f);

@@ -277,14 +277,14 @@ TEST_BOTH(the_environment_is_clean)
     char wanted[512];
 
     ck_assert_ptr_nonnull(home);
-    setenv("LD_PRELOAD_SECRET", "x", 1);
-    unsetenv("TZ");
-    run_argv(argv, 1000, 10000);
     snprintf(
         wanted, sizeof wanted,
         "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin\n"
         "LANG=C.UTF-8\nHOME=%s\n",
         home);
+    setenv("LD_PRELOAD_SECRET", "x", 1);
+    unsetenv("TZ");
+    run_argv(argv, 1000, 10000);
     ck_assert_str_eq(a.out, wanted);
 }
 
