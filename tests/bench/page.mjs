@@ -1,11 +1,11 @@
 // Loads the web page of a running batond in a real browser with an empty cache. Prints the median ms until the first
 // paint and until the services' state is shown, and the page's size in bytes and files.
 //
-//   TOKEN=… node page.mjs ADDRESS CHROMIUM [TIMES]      after tests/live/page/fetch
+//   TOKEN=… node page.mjs ADDRESS CHROMIUM [TIMES]      after tests/npm-install tests/live/page
 import { createRequire } from "node:module";
 
 const [address, chromium, times = "15"] = process.argv.slice(2);
-const playwright = createRequire(import.meta.url)("../../build/npm/playwright-core");
+const playwright = createRequire(import.meta.url)("../../build/npm/page/node_modules/playwright-core");
 const browser = await playwright.chromium.launch({
     executablePath: chromium,
     args: ["--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",

@@ -7,8 +7,8 @@ Summary:        Failover controller: one service, exactly one server
 License:        MIT
 Source0:        %{name}-%{version}.tar.gz
 
-BuildRequires:  cmake >= 3.25
-BuildRequires:  gcc
+BuildRequires:  cmake >= 4.4
+BuildRequires:  gcc >= 16
 BuildRequires:  golang-github-evanw-esbuild
 BuildRequires:  jansson-devel
 BuildRequires:  zlib-devel

@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 export const [address, nodes, baton, chromium] = process.argv.slice(2);
 export const command = (...words) => execFileSync(baton, words, { encoding: "utf8" }).trim();
 
-const npm = fileURLToPath(new URL("../../../build/npm/", import.meta.url));
+const npm = fileURLToPath(new URL("../../../build/npm/page/node_modules/", import.meta.url));
 const playwright = createRequire(import.meta.url)(npm + "playwright-core");
 const axe = readFileSync(npm + "axe-core/axe.min.js", "utf8");
 

@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { createRequire } from "node:module";
 
 const [url, lab, chromium] = process.argv.slice(2);
-const playwright = createRequire(import.meta.url)("../../../build/npm/playwright-core");
+const playwright = createRequire(import.meta.url)("../../../build/npm/page/node_modules/playwright-core");
 const browser = await playwright.chromium.launch({ executablePath: chromium, args: ["--disable-background-networking"] });
 const page = await browser.newPage();
 

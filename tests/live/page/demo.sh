@@ -4,7 +4,7 @@ set -eu -o pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=tests/able
 . "$here/../../able" root postfix dovecot sshd jq node chromium
-"$here/fetch" || { echo "skipped: playwright-core could not be fetched from npm" && exit 77; }
+"$here/../../npm-install" "$here" || { echo "skipped: playwright-core could not be fetched from npm" && exit 77; }
 
 exec 3< <(DEMO_BUILT=$(realpath "$1") exec "$here/../../../tools/demo" --keep </dev/null)
 demo=$!

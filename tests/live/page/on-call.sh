@@ -9,7 +9,7 @@ build=$(cd "$1" && pwd) || exit 2
 pool=${2:-}
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" node chromium jq ${pool:+etcd}
-"$(dirname "$0")/fetch" || { echo "skipped: playwright-core could not be fetched from npm" && exit 77; }
+"$(dirname "$0")/../../npm-install" "$(dirname "$0")" || { echo "skipped: playwright-core could not be fetched from npm" && exit 77; }
 # shellcheck source=tests/live/support/files-lab
 . "$(dirname "$0")/../support/files-lab"
 

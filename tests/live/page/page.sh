@@ -10,7 +10,7 @@ skip() { echo "skipped: $*" && exit 77; }
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" node
 chromium=$(command -v chromium || command -v chromium-browser || command -v google-chrome) || skip "there is no chromium"
-"$(dirname "$0")/fetch" || skip "playwright-core could not be fetched from npm"
+"$(dirname "$0")/../../npm-install" "$(dirname "$0")" || skip "playwright-core could not be fetched from npm"
 every=0.5
 # shellcheck source=tests/live/support/files-lab
 . "$(dirname "$0")/../support/files-lab"

@@ -10,7 +10,7 @@ import { createRequire } from "node:module";
 import { addProbes, makeMonth } from "./samples.mjs";
 
 const [address, , baton, chromium] = process.argv.slice(2);
-const playwright = createRequire(import.meta.url)("../../../build/npm/playwright-core");
+const playwright = createRequire(import.meta.url)("../../../build/npm/page/node_modules/playwright-core");
 const runBaton = (...words) => execFileSync(baton, words, { encoding: "utf8" }).trim();
 
 const browser = await playwright.chromium.launch({ executablePath: chromium, args: ["--disable-background-networking"] });
