@@ -35,8 +35,7 @@ jobs:
         with:
           fetch-depth: 0 # The upgrade test builds earlier releases.
       - run: chown -R root:root . && ln -s /opt/powershell/pwsh /usr/local/bin/pwsh
-      - if: matrix.suite == 'lint' # for the Lua language server
-        uses: mamba-org/setup-micromamba@v2
+      - uses: ./.github/toolchain
       - run: tools/test ${{ matrix.suite }}
       - if: failure()
         uses: actions/upload-artifact@v4
@@ -78,6 +77,7 @@ jobs:
       options: --privileged --init
     steps:
       - uses: actions/checkout@v4
+      - uses: ./.github/toolchain
       - run: tools/package --lint ${{ matrix.kinds }}
       - uses: actions/upload-artifact@v4
         with:
@@ -98,6 +98,7 @@ jobs:
       options: --privileged --init
     steps:
       - uses: actions/checkout@v4
+      - uses: ./.github/toolchain
       - run: chown -R root:root . && .github/release build "$GITHUB_REF_NAME"
       - uses: actions/upload-artifact@v4
         with:

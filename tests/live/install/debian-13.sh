@@ -20,7 +20,7 @@ inside() { # COMMAND_LINE
     unshare --mount --pid --fork --kill-child sh -ec 'mount --bind "$0" "$0"; cd "$0"
         mount -t proc proc proc; mount --rbind /sys sys; mount --rbind /dev dev
         pivot_root . mnt; cd /; umount --lazy /mnt
-        exec env -i PATH=/usr/sbin:/usr/bin HOME=/root sh -c "cd /baton && $1"' "$debian" "$1" </dev/null
+        exec env -i PATH=/opt/toolchain/bin:/usr/sbin:/usr/bin HOME=/root sh -c "cd /baton && $1"' "$debian" "$1" </dev/null
 }
 
 check() { # TITLE COMMAND…
@@ -41,6 +41,7 @@ has_run_all_tests() { # OUTPUT_FILE
 [ -d "$debian" ] || unshare --mount debootstrap --variant=minbase trixie "$debian" >"$work/log" 2>&1 ||
     { tail "$work/log" && exit 1; }
 cp /etc/resolv.conf /etc/hosts "$debian/etc/" && mkdir -p "$debian/baton" || exit 2
+[ -d "$debian/opt/toolchain" ] || "$root/tools/toolchain" install "$debian/opt/toolchain" || exit 1
 (cd "$root" && git ls-files -z --cached --others --exclude-standard |
     tar --null --verbatim-files-from -T - --ignore-failed-read -cf -) | tar -C "$debian/baton" -xf - || exit 2
 

@@ -8,10 +8,12 @@ VERSION=3.3 RELEASE=3d2be7f3eedae8fa4581f018c1c476773ef88849
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 
+# That release is built as its users did: with Debian's compiler and CMake, which its tools/package installs.
 build_release() ( # DIRECTORY
     mkdir -p "$1" && exec 9<"$1" && flock 9 && [ ! -e "$1/done" ] || return 0
     tree=$(mktemp -d "${TMPDIR:-/tmp}/baton-release.XXXXXX") && trap 'rm -rf "$tree"' EXIT &&
-        git -C "$LAB_ROOT" archive $RELEASE | tar -C "$tree" -xf - && "$tree/tools/package" --out "$1" && touch "$1/done"
+        git -C "$LAB_ROOT" archive $RELEASE | tar -C "$tree" -xf - &&
+        PATH=/usr/sbin:/usr/bin "$tree/tools/package" --out "$1" && touch "$1/done"
 )
 if [ -z "${LAB_DIR:-}" ]; then
     git -C "$LAB_ROOT" cat-file -e $RELEASE 2>/dev/null || { echo "skipped: version $VERSION is not in git's history" && exit 77; }
