@@ -62,7 +62,7 @@ if(BATON_COVERAGE)
   link_libraries($<TARGET_OBJECTS:counts>)
 endif()
 include_directories(core tools)
-add_link_options(-Wl,--as-needed)
+add_link_options(LINKER:--as-needed,--build-id)
 # Otherwise the RUNPATH of a program in the build tree ends in a colon, which stands for the current directory.
 set(CMAKE_BUILD_WITH_INSTALL_RPATH ON)
 
@@ -80,7 +80,7 @@ pkg_check_modules(EVENT REQUIRED IMPORTED_TARGET libevent_core>=2.1.12 libevent_
 pkg_check_modules(CRYPTO REQUIRED IMPORTED_TARGET libcrypto>=3.0)
 pkg_check_modules(TLS REQUIRED IMPORTED_TARGET libevent_openssl libssl libcrypto)
 pkg_check_modules(GSSAPI REQUIRED IMPORTED_TARGET krb5-gssapi krb5)
-# CMake 3.25 parses their "-isystem" differently on its second run, which would rebuild everything.
+# CMake parses their "-isystem" differently on its second run, which would rebuild everything.
 list(REMOVE_ITEM GSSAPI_CFLAGS -isystem)
 list(TRANSFORM GSSAPI_CFLAGS REPLACE "^-I" "")
 list(FILTER GSSAPI_CFLAGS INCLUDE REGEX "^/")
