@@ -1,4 +1,6 @@
-/* Embeds files in the executable. embed() in CMakeLists.txt defines a macro with the path. */
+/* Embeds files in the executable. embed() in CMakeLists.txt defines a macro with the path.
+ *
+ * Not with #embed: Debian 12's ccache 4.7 overlooks a change of such a file. */
 #pragma once
 
 /* Declares a label of inline assembly. It must be hidden: arm64 would otherwise address it through

@@ -15,15 +15,7 @@ _Noreturn void memory_fail(size_t wanted)
     _Exit(MEMORY_EXIT);
 }
 
-#ifdef __has_feature
-#if __has_feature(address_sanitizer) || __has_feature(thread_sanitizer)
-#define HAS_SANITIZER 1
-#endif
-#elif defined __SANITIZE_ADDRESS__ || defined __SANITIZE_THREAD__
-#define HAS_SANITIZER 1
-#endif
-
-#ifndef HAS_SANITIZER
+#if !defined __SANITIZE_ADDRESS__ && !defined __SANITIZE_THREAD__
 
 /* These definitions replace libc's, also for libraries and for libc itself; see "Replacing malloc"
  * in the glibc manual. glibc exports its own allocator under the __libc_ names. */
