@@ -17,7 +17,7 @@ lab_up records
 on() { lab_on server03 env DEBIAN_FRONTEND=noninteractive bash -ec "$1" </dev/null; }
 
 if [ "$3" = cmake ]; then
-    commands="umask 077; PATH=/opt/toolchain/bin:\$PATH; $(manual_example baton-upgrade.7 guide source | grep '^cmake --install')"
+    commands="umask 077; PATH=/usr/src/toolchain/bin:\$PATH; $(manual_example baton-upgrade.7 guide source | grep '^cmake --install')"
 else
     release=debian$(cut -d . -f 1 "$LAB_IMAGE/etc/debian_version")
     commands=$(sed -n 's/^# .* or run: tools.package && //p' "$LAB_ROOT/README.md" &&
@@ -26,7 +26,7 @@ else
 fi
 require "Baton is installed" on "cd /usr/src/baton; $commands"
 check "the installation names the next step" output_has "baton new"
-require "the clone and the toolchain are deleted" on 'rm -r /usr/src/baton /opt/toolchain'
+require "the clone and the toolchain are deleted" on 'rm -r /usr/src/baton /usr/src/toolchain'
 require "its administrator can log in to the servers" manual_allow_ssh server03
 require "the service runs without Baton" lab_serve_on server01
 
