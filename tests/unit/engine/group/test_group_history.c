@@ -50,7 +50,9 @@ FIXTURE(.set_up = set_up, .tear_down = tear_down)
 TEST(node_reports_the_time_and_reason_of_its_state)
 {
     struct group_event ev = {
-        GROUP_EV_OBSERVED, .u.observed = {0, 1, GROUP_FAIL, 700, 1.5, "full", false, false}};
+        GROUP_EV_OBSERVED,
+        .u.observed = {
+            .probe = 1, .outcome = GROUP_FAIL, .latency_us = 700, .value = 1.5, .detail = "full"}};
     const struct group_health *queue = &get_node(0)->health.probe[1];
 
     fixture_send_event(&s, &ev, NULL);

@@ -20,7 +20,8 @@ static void tear_down(void)
 
 static void report_fence(int node)
 {
-    struct group_event event = {GROUP_EV_FENCED, .u.fenced = {node, s.now_ms, "web has fenced it"}};
+    struct group_event event = {
+        GROUP_EV_FENCED, .u.fenced = {node, s.now_ms, "web has fenced it", false}};
 
     fixture_send_event(&s, &event, NULL);
 }

@@ -93,9 +93,12 @@ TEST(without_a_health_function_every_probe_counts)
 
 TEST(health_may_return_its_own_reason)
 {
+    struct policy_verdict verdict;
+
     fake_load(
         fake_make_policy("health = function(node) return false, node.name .. ' is tired' end"));
-    ck_assert_str_eq(evaluate_health(1).why, "server02 is tired");
+    verdict = evaluate_health(1);
+    ck_assert_str_eq(verdict.why, "server02 is tired");
 }
 
 TEST(guard_returns_its_reevaluation_time)
