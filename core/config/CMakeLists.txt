@@ -1,4 +1,4 @@
-layer(config baton_engine baton_system PkgConfig::XML)
+layer(config baton_engine baton_system PkgConfig::XML m)
 target_compile_definitions(baton_config PRIVATE BATON_DATA_DIR="${CMAKE_INSTALL_FULL_DATADIR}/baton")
 embed(xml/schema.c BATON_SCHEMA baton.rng)
 install(FILES baton.rng DESTINATION ${CMAKE_INSTALL_DATADIR}/baton)
