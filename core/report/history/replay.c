@@ -220,8 +220,10 @@ static void add_estimate(struct replay *r, int64_t began_ms, int64_t ended_ms)
 /* A repair may begin before the outage that it answers is noticed. */
 static bool is_repaired_outage(const struct replay *r, const struct span *span)
 {
-    return is_planned_move_running(r) && r->move_kind == GROUP_MOVE_REMEDIATION &&
-           span->began_ms + SAME_MOMENT_MS < json_int_at(r->service, "began_ms");
+    bool is_older =
+        span->is_at_least || span->began_ms + SAME_MOMENT_MS < json_int_at(r->service, "began_ms");
+
+    return is_planned_move_running(r) && r->move_kind == GROUP_MOVE_REMEDIATION && is_older;
 }
 
 /* Returns the part of the outage that no earlier one covers. A span in which the service was up

@@ -39,11 +39,9 @@ static void date_change(
 {
     if (next->state == SPAN_DOWN && span->state != SPAN_DOWN) {
         next->began_ms = outage->began_ms + offset_ms;
-    } else if (span->state == SPAN_DOWN && next->state == SPAN_UP) {
+    } else if (span->state == SPAN_DOWN && next->state != SPAN_DOWN) {
         next->began_ms = outage->ended_ms + offset_ms;
-    }
-    if (span->state == SPAN_DOWN && next->state != SPAN_DOWN && !outage->is_proven) {
-        span->state = SPAN_UNREACHABLE;
+        span->state = outage->is_proven ? SPAN_DOWN : SPAN_UNREACHABLE;
     }
     next->began_ms = MAX(next->began_ms, span->began_ms + 1);
     next->ended_ms = MAX(next->ended_ms, next->began_ms);

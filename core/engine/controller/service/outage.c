@@ -505,6 +505,16 @@ static void watch_service(struct controller *c, const struct controller_service 
     }
 }
 
+/* The owner may have failed while no controller ran. */
+static void blame_unwatched_failure(struct controller *c, const struct group_node *n)
+{
+    if (n->contact.silent == GROUP_YES) {
+        blame_silence(c, n);
+    } else if (!c->outage.follows_stop && n->status.running == GROUP_NO) {
+        add_cause(c, RANK_UNHEALTHY, "the service was down on %s when batond started", n->name);
+    }
+}
+
 void outage_update(struct controller *c, const struct controller_service *service, bool is_overdue)
 {
     struct controller_outage *outage = &c->outage.last;
@@ -514,12 +524,11 @@ void outage_update(struct controller *c, const struct controller_service *servic
         close_outage(c);
         outage->began_ms = g->now_ms;
         outage->bound = OUTAGE_ABOUT;
+        c->outage.follows_stop = true;
         return;
     }
-    /* The owner may have died while no controller ran. */
-    if (c->outage.served_ms == 0 && c->availability.server >= 0 &&
-        g->node[c->availability.server].contact.silent == GROUP_YES) {
-        blame_silence(c, &g->node[c->availability.server]);
+    if (c->outage.served_ms == 0 && c->availability.server >= 0) {
+        blame_unwatched_failure(c, &g->node[c->availability.server]);
     }
     if (!outage->is_open && c->outage.served_ms != 0) {
         watch_service(c, service);
