@@ -7,7 +7,7 @@
 #include "engine/world_proxy.h"
 
 #define POOL_MEMBERS_MAX 256   /* maximum number of controllers in a pool */
-#define POOL_STEADY_MS   60000 /* a lease that is lost sooner than this has flapped */
+#define POOL_STEADY_MS   60000 /* how long a regained lease must last */
 
 enum pool_assignment {
     POOL_OTHERS = 0, /* the group belongs to another controller, or to none */
@@ -83,7 +83,8 @@ struct pool {
     int64_t sent_ms, good_ms;   /* when the last, and last successful, lease renewal was sent */
     int64_t joined_ms;          /* since when the lease has been valid */
     bool proven;                /* the lease is known to be valid */
-    bool has_flapped;           /* the last lease that was lost had lasted under POOL_STEADY_MS */
+    bool has_lost_lease;        /* at least once */
+    bool has_flapped;           /* it has lost the lease again within POOL_STEADY_MS */
     uint64_t renewal, pause, end, retry; /* ids of pending requests; 0: none */
     int64_t end_at_ms;                   /* when shutdown stops waiting for state to be saved */
     void (*ended)(void *arg);            /* shutdown callback; set during shutdown */

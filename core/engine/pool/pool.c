@@ -353,7 +353,8 @@ static void abandon_lease(struct pool *pool, const char *why)
 {
     char text[GROUP_TEXT_MAX + 96];
 
-    pool->has_flapped = pool_get_age_ms(pool) < POOL_STEADY_MS;
+    pool->has_flapped = pool->has_lost_lease && pool_get_age_ms(pool) < POOL_STEADY_MS;
+    pool->has_lost_lease = true;
     pool->proven = false;
     world_cancel_pending(pool_inner_world(pool), &pool->end);
     world_cancel_pending(pool_inner_world(pool), &pool->pause);
@@ -586,6 +587,7 @@ void pool_get_state(const struct pool *pool, struct pool_state *state)
 uint64_t pool_hash(const struct pool *pool, const struct lease_names *names, uint64_t hash)
 {
     hash = hash_mix(hash, (uint64_t)pool->n_members << 2 | pool->has_flapped << 1 | pool->proven);
+    hash = hash_mix(hash, pool->has_lost_lease);
     for (int i = 0; i < pool->setup.n_groups; i++) {
         const struct pool_group *group = pool->group[i];
         int64_t rest_ms = group->again_ms - pool_now_ms(pool);
