@@ -40,7 +40,8 @@ static void date_change(
     if (next->state == SPAN_DOWN && span->state != SPAN_DOWN) {
         next->began_ms = outage->began_ms + offset_ms;
     } else if (span->state == SPAN_DOWN && next->state != SPAN_DOWN) {
-        next->began_ms = outage->ended_ms + offset_ms;
+        /* A stop may show before the controller has ended the outage. */
+        next->began_ms = outage->ended_ms != 0 ? outage->ended_ms + offset_ms : next->began_ms;
         span->state = outage->is_proven ? SPAN_DOWN : SPAN_UNREACHABLE;
     }
     next->began_ms = MAX(next->began_ms, span->began_ms + 1);
