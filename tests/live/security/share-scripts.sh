@@ -107,7 +107,7 @@ check "a grant with renewals is revoked" relay revoke
 warns() {
     local functions
     functions=$(cat watcher/common.sh && sed '/^umask 077/,$d' watcher/arm.sh)
-    run "$functions; create_grant && print_lease_warning" \
+    run "$functions; create_grant && { is_lease_protected \"\${directory%/.baton-fence/*}\" || echo forgeable; }" \
         mail "$fence/mail/a" "${GRANT%?}" 20 4 unit "$share" '' '' "$HELPERS" 2>&1 | grep .
 }
 new_share 0 755

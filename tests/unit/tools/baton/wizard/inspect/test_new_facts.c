@@ -142,8 +142,8 @@ static void check_field(const struct new_fact_kind *kind, int field)
 {
     /* The last field of these never enters a command or the configuration. */
     static const char *const messages[] = {
-        "companion", "neighbour", "first-line",    "redirect",       "identity", "serial",
-        "obstacle",  "result",    "local-mailbox", "queue-obstacle", NULL};
+        "companion", "neighbour", "first-line",    "redirect",       "identity",   "serial",
+        "obstacle",  "result",    "local-mailbox", "queue-obstacle", "replicates", NULL};
     static const char *const hostile[] = {
         "%s\033[2J", "%s\xC2\x9B;", "%s'", "%s\"", "%s\xE2\x80\x99", "%s$(id)",
         "%s`id`",    "%s;id",       "-%s", "%s,x", "%s/><set/>",     "%s*"};
