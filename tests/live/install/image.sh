@@ -54,6 +54,7 @@ check "it has no compiler and no systemd" test -d "$root/usr/bin" -a ! -e "$root
 cat >"$root/etc/baton/baton.xml" <<END
 <baton><group name="records">
   <resources><address ip="$LAB_FLOATING/24" interface="$LAB_INTERFACE"/><unit name="records.service" port="$SERVICE_PORT"/></resources>
+  <share path="$LAB_SHARE"/>
   <node name="server01" address="$(lab_address server01)"><ssh user="root"/></node>
   <node name="server02" address="$(lab_address server02)"><ssh user="root"/></node>
 </group></baton>
