@@ -50,7 +50,7 @@ list_files() {
 changes_nothing() { list_files >"$LAB_DIR/before" && ends "$@" && list_files | diff "$LAB_DIR/before" -; }
 # Leaves out the true warning that the group has only one server, between `remove` and `add`.
 list_alarms() {
-    grep -rL -e 'two servers or more' -e 'Subject.*resolved: the warning' "$MAILBOX" |
+    grep -rL -e 'Found: one server' -e 'Subject.*resolved: the warning' "$MAILBOX" |
         xargs grep -E 'Subject.*(fail|DOWN)'
 }
 has_account() { lab_on "$1" sh -c 'id baton-login || ls /etc/sudoers.d/baton-login || ls /var/lib/baton-login'; }

@@ -53,7 +53,9 @@ export async function visit(token, options = {}, path = "") {
 
 export const text = (page, selector) => page.locator(selector).first().textContent();
 export const shows = (page, selector, words) => page.locator(selector, { hasText: words }).first().waitFor();
-export const fits = page => page.evaluate(() => document.documentElement.scrollWidth <= innerWidth);
+// A chart follows a new width only in a later frame.
+export const fits = page => page.waitForFunction(() => document.documentElement.scrollWidth <= innerWidth, null, { timeout: 3000 })
+    .then(() => true, () => false);
 export const fitsOneScreen = page => page.evaluate(() => document.documentElement.scrollHeight <= innerHeight);
 
 export async function saveScreenshot(page, name) {

@@ -115,7 +115,7 @@ await testGroup("files", "a stop is shown to its end, and the advice to start is
     await submit("disks are in");
     await shows(page, "dialog .good", "files: Runs on files1");
     await close();
-    await shows(page, ".incident .number", /stopped \d/);
+    await shows(page, ".incident .number", /stopped (\d|less than 1 s)/);
 });
 await testGroup("files", "a move to the chosen server shows batond's steps, while it runs and after a reload", async () => {
     const countSteps = () => page.locator("[data-key=move] .steps li").count();
