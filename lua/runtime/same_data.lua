@@ -54,9 +54,20 @@ local function can_read_token(node, token)
     end
 end
 
+local litter = {} -- the test files whose removal has got no answer
+
 local function remove_token(node, token)
     if token then
-        run_script(node, "unmark", DROP, WIN_DROP, token)
+        litter[token] = run_script(node, "unmark", DROP, WIN_DROP, token).unknown or nil
+    end
+end
+
+-- Removes what a node has left when it fell silent. Waits.
+local function remove_litter(node)
+    local tokens = litter
+    litter = {}
+    for token in pairs(tokens) do
+        remove_token(node, token)
     end
 end
 
@@ -175,6 +186,9 @@ function same_data.track(list, node, boot)
         return
     end
     seen[node] = circumstances
+    if node == active and node[name].last == "ok" then
+        remove_litter(node)
+    end
     for _, standby in ipairs(node == active and group.nodes or { node }) do
         local can_tell = active[name].last == "ok" or record.unseen_tokens:get(standby.name)
         if standby ~= active and standby[name].last == "ok" and can_tell then

@@ -71,6 +71,22 @@ test("the finding outlasts the active node and a failed comparison, and can stil
     equal(list_files(), "")
 end)
 
+test("the next active node removes the test file of one that has died during a comparison", function()
+    local host, active, standby, list = make_site()
+    local same_data = host.require "same_data"
+    same_data.compare(list, standby, active)
+    local run_probe = list.host.run_probe
+    function list.host.run_probe(probe, node)
+        active.fails = active.fails or node == standby
+        return run_probe(probe, node)
+    end
+    equal(same_data.compare(list, standby, active), false)
+    equal(list_files(), "one/.baton-token-N\none/.baton-token-N\n")
+    standby.sees, active.share, host.group.last_active = "one", minihost.observed "unknown", standby
+    same_data.track(list, standby, "boot 1")
+    equal(list_files(), "")
+end)
+
 test("a node without its share gives no finding, and nothing is written to its bare mount point", function()
     for unmounted = 1, 2 do
         local host, active, standby, list = make_site()
