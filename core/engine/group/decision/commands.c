@@ -88,6 +88,13 @@ static enum baton_err begin_operator_move(
         BATON_OK) {
         return BATON_REFUSED;
     }
+    if (!force && owner != NULL && group_is_witnessed(g, g->owner)) {
+        return baton_fail(
+            error, BATON_REFUSED,
+            "Baton can't reach %s, but its service still answers another node. To fence %s all the "
+            "same: baton failover %s --force --reason TEXT",
+            owner->name, owner->name, g->name);
+    }
 
     bool is_unfit = n->health.ok != GROUP_YES || n->fsm.state != FSM_STANDBY;
 
