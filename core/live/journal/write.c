@@ -303,7 +303,7 @@ enum baton_err store_write_spans(
         sqlite3_bind_int64(stmt, 4, span[i].noticed_ms);
         sqlite3_bind_int(
             stmt, 5,
-            (int)span[i].state | (span[i].has_cause ? SPAN_HAS_CAUSE : 0) |
+            (int)span_get_final_state(&span[i]) | (span[i].has_cause ? SPAN_HAS_CAUSE : 0) |
                 (span[i].is_at_most ? SPAN_IS_AT_MOST : 0) |
                 (span[i].is_at_least ? SPAN_IS_AT_LEAST : 0));
         bind_text(stmt, 6, span[i].why);

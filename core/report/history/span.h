@@ -34,8 +34,15 @@ struct span {
     bool has_cause;   /* `why` says what has failed; otherwise it describes the service's state */
     bool is_at_most;  /* the outage may have begun more than a few seconds later */
     bool is_at_least; /* it may have begun earlier */
+    bool is_unproven; /* so far, only the controller may be cut off; not stored */
     char nodes[GROUP_NODES_MAX * GROUP_NAME_MAX + 2]; /* the group's nodes, like ",a,b," */
 };
+
+/* Returns the state that the span has if it ends now. */
+static inline enum span_state span_get_final_state(const struct span *span)
+{
+    return span->state == SPAN_DOWN && span->is_unproven ? SPAN_UNREACHABLE : span->state;
+}
 
 /* Returns the availability of a period of which nothing is known yet: {"began_ms", "ended_ms",
  * "percent", "up_ms", "down_ms", "stopped_ms", "unknown_ms", "days"}. "days" has the same keys for

@@ -42,7 +42,7 @@ static void date_change(
     } else if (span->state == SPAN_DOWN && next->state != SPAN_DOWN) {
         /* A stop may show before the controller has ended the outage. */
         next->began_ms = outage->ended_ms != 0 ? outage->ended_ms + offset_ms : next->began_ms;
-        span->state = outage->is_proven ? SPAN_DOWN : SPAN_UNREACHABLE;
+        span->is_unproven = !outage->is_proven;
     }
     next->began_ms = MAX(next->began_ms, span->began_ms + 1);
     next->ended_ms = MAX(next->ended_ms, next->began_ms);
@@ -55,13 +55,16 @@ static void describe_outage(struct span *span, const struct controller_outage *o
         text_copy(span->why, sizeof span->why, outage->cause);
         span->has_cause = true;
     }
+    if (span->state == SPAN_DOWN && outage->is_open) {
+        span->is_unproven = !outage->is_proven;
+    }
 }
 
 bool span_tracker_update(
     struct span *span, const struct controller *controller, struct world *world, struct span *ended)
 {
     const struct controller_outage *outage = controller_last_outage(controller);
-    int64_t wall_ms = world->ops->wall_ms(world);
+    int64_t wall_ms = world->ops->wall_ms(world), offset_ms = wall_ms - world_now_ms(world);
     struct span next = make_span(controller_group(controller), wall_ms);
     bool is_continuous = wall_ms + 1 >= span->ended_ms && wall_ms - span->ended_ms < SUSPENDED_MS;
     struct controller_service service;
@@ -74,7 +77,13 @@ bool span_tracker_update(
         return false;
     }
     if (is_continuous) {
-        date_change(span, &next, outage, wall_ms - world_now_ms(world));
+        date_change(span, &next, outage, offset_ms);
+    }
+    span->state = span_get_final_state(span);
+    if (span->state == SPAN_UNREACHABLE && next.state == SPAN_DOWN) {
+        /* The outage may still be proven, so the next span has all of it. */
+        span->ended_ms = span->began_ms + 1;
+        next.began_ms = outage->began_ms + offset_ms;
     }
     text_copy(next.why, sizeof next.why, service.why);
     next.is_at_most = next.state == SPAN_DOWN && outage->bound == OUTAGE_AT_MOST;
