@@ -27,7 +27,7 @@ on_both 'mkdir -p /opt/site/keys /var/lib/site; uname -n | tee /opt/site/index.h
 on server01 'systemctl start site'
 on server02 'echo old >/opt/site/theme'
 wait_for 30 get "http://$(lab_address server01)/" >/dev/null
-require "a service is guarded" new --unit site --port 80
+require "a service is guarded" new --unit site --port 80 --no-observe
 check "its standby is untested" wait_for 30 lab_headline_has 'server02 is ready, but untested.*baton drill shop'
 check "... which is no alarm" lab_baton check
 
@@ -77,7 +77,7 @@ mkdir -p "$LAB_DIR/seed/html" && echo disk >"$LAB_DIR/seed/html/index.html"
 lab_make_loop_disk "$LAB_DIR/seed" && lab_each lab_add_loop_disk /dev/sdx || lab_broken "there is no loop device"
 on server01 'mount /dev/sdx /srv/disk; mount --bind /srv/disk/html /var/www/html; systemctl start nginx'
 LAB_GROUP=files
-require "a site on a bind mount is guarded" new --shape disk --device /dev/sdx --directory /srv/disk --unit nginx
+require "a site on a bind mount is guarded" new --shape disk --device /dev/sdx --directory /srv/disk --unit nginx --no-observe
 check "a drill fails" not drill
 check "... and names the site" has_said '/var/www/html/index.html is only on server01'
 edit 's,</ocf>,&<ocf name="html" agent="Filesystem"><set name="device" value="/srv/disk/html"/><set name="directory" value="/var/www/html"/><set name="fstype" value="none"/><set name="options" value="bind"/></ocf>,'
