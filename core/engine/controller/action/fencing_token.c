@@ -123,7 +123,13 @@ static void on_check_timer(void *arg, uint64_t request, const struct world_resul
 
 void controller_set_endpoint(struct controller *controller, int node, const struct site *site)
 {
+    struct fencing_tokens *m = &controller->fencing_tokens;
+
     group_set_endpoint(controller->group, node, site);
+    if (controller->group->node[node].identity.has_moved && !m->step.waits) {
+        /* A reply from the old address must not count for the new one. */
+        world_cancel_pending(controller->world, &m->request[node]);
+    }
 }
 
 void fencing_token_start_checks(struct controller *c)
