@@ -25,6 +25,8 @@ LAB_NODES=() && lab_configure
 require "a reload adds a server" lab_baton reload
 check "the error is named" wait_for 20 lab_headline_has 'runs on server01.*host key of server03 is not known'
 lab_kill_service server01
-check "the new server blocks no restart" wait_for 30 lab_log_has 'restart in place done'
+check "the new server may run the service, so a restart waits" wait_for 30 lab_headline_has 'whether the service runs on server03'
+require "... for the operator's word" lab_baton confirm-stopped "$LAB_GROUP" server03 --reason "it is new"
+check "... and no longer" wait_for 30 lab_is_active server01
 LAB_NODES=(server02 server03) && lab_configure
 check "the active node can't be removed" not lab_baton reload
