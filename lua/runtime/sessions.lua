@@ -9,7 +9,8 @@ local tables      = require "tables"
 
 local sessions = {}
 
-local COUNT = shared_text.new(script_file "linux/sockets.sh" .. "\n" .. script_file "probe/sessions.sh")
+local COUNT = shared_text.new(table.concat({ script_file "linux/sockets.sh", script_file "container/common.sh",
+    script_file "container/network.sh", script_file "probe/sessions.sh" }, "\n"))
 
 -- In seconds:
 local GRACE    = 4   -- the longest delay of a repair, unless the sessions are answered or idle
@@ -50,7 +51,8 @@ local episodes = {} -- by node and port
 ---@return SessionCount?
 local function count_sessions(node, port)
     local own = table.concat(tables.list_field(group.nodes, "address"), " ")
-    local command = remote.shell(COUNT, port, own, known_ports.get(port).name or "")
+    local floating = table.concat(tables.list_field(group.addresses, "ip"), " ")
+    local command = remote.shell(COUNT, port, own, known_ports.get(port).name or "", floating)
     local result = node:exec { command = command, query = "sessions", timeout = TIMEOUT }
     local count = {}
     for name, number in (result.ok and result.out or ""):gmatch "(%l+)=(%d+)" do
