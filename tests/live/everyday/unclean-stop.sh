@@ -30,7 +30,7 @@ require "the service moves" lab_baton failover --wait
 check "the old node has lost the permit" start_is_skipped server01
 settles_on server02
 lab_configure_elements <<<"<resources><address ip='$LAB_FLOATING/24' interface='$LAB_INTERFACE'/></resources>"
-lab_baton reload >/dev/null
+require "a reload removes the unit" lab_baton reload --force
 check "a removed unit stays guarded while it runs" not wait_for 6 not is_barred server01
 require "the address moves, and the unit stops" lab_baton failover --to server01 --wait
 check "the drop-ins go then" wait_for 30 lab_each on '! systemctl cat records | grep baton-permit'
