@@ -369,7 +369,12 @@ enum promise_cause never_none_check(struct promise *p)
         p->restart_ms = p->sim->now_ms;
     }
     if (has_lasted(p, p->served, MINUTE_MS)) {
-        p->restart_ms = p->doubled_ms = 0;
+        int owner = p->status.owner;
+
+        p->restart_ms = 0;
+        if (owner != GROUP_NOBODY && has_lasted(p, p->node[owner].reachable, MINUTE_MS)) {
+            p->doubled_ms = 0; /* Baton has seen that the outage is over. */
+        }
     }
 
     enum promise_cause wait = find_wait(p);

@@ -357,7 +357,12 @@ void no_harm_check_move(struct promise *p, const struct promise_move *move)
         return;
     }
     if (is_planned(move)) {
-        check_target(p, move);
+        /* A restored store may have a move that ended long ago. */
+        bool is_stale = p->is_rolled_back && !has_lasted(p, p->running, FIRST_STATUS_MS);
+
+        if (p->served.holds || !is_stale) {
+            check_target(p, move);
+        }
     } else if (move->kind == GROUP_MOVE_FAILOVER && !is_ordered) {
         check_patience(p, move);
         check_futile_move(p, move);

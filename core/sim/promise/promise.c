@@ -125,6 +125,9 @@ void promise_note_command(struct promise *p, enum group_command command, bool is
         p->command_ms = p->sim->now_ms;
         p->is_forced = is_forced || command == GROUP_CMD_FENCE_DRILL;
         break;
+    case GROUP_CMD_RESUME: /* The operator asks for new tries. */
+        p->overload.count = 0;
+        break;
     default:
         break;
     }

@@ -405,7 +405,7 @@ local function parse_daemon_args(fn, most, ...)
         local both = table.move(host.places, 1, CONTROLLERS, 1, {})
         return parse_choice(both, name, "controller"), given
     end
-    return host.shared and CONTROLLER or NOBODY, (check_args(fn, 0, most, ...))
+    return NOBODY, (check_args(fn, 0, most, ...))
 end
 
 local EDITS = { "commands", "names", "add" }

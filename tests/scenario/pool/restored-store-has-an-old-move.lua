@@ -1,0 +1,9 @@
+return scenario "a move that a restored store still has starts nothing" {
+    at(110, drill()),
+    at(200, roll_back_store()),
+    at(278, crash "server01"),
+    at(280, kill_daemon { restart = 62 }),
+    expect.logged { "got epoch 3 from another controller" },
+    expect.never "a broken promise",
+    ends(350),
+}
