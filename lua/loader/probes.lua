@@ -118,7 +118,7 @@ end
 -- of the active node, so a link counts only once it has been up for a while.
 function probes.carrier(fields, list)
     local set = list.settings
-    if on_windows or not tables.find(list, function(r) return r.kind == "address" end) then
+    if not tables.find(list, floating_ip.reports_link) then
         return nil
     end
     local every = tonumber(fields.every) or set.every

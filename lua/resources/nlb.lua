@@ -13,7 +13,7 @@ local nlb = {}
 local INVOKE = "Invoke-CimMethod MicrosoftNLB_Node -MethodName " -- what a dry run shows of the scripts
 
 local NODE = script_file "nlb/clusters.ps1" .. "\n" .. script_file "nlb/node.ps1" .. "\n"
-local STATUS = NODE .. script_file "nlb/status.ps1"
+local STATUS = NODE .. script_file "windows/link.ps1" .. "\n" .. script_file "nlb/status.ps1"
 local START = powershell.in_session(NODE .. script_file "nlb/start.ps1")
 local STOP = powershell.in_session(NODE .. script_file "nlb/stop.ps1")
 local DRAIN = powershell.in_session(NODE .. script_file "nlb/drain.ps1")

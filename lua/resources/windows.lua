@@ -51,7 +51,8 @@ local FIND_ADDRESS = script_file "windows_address/find.ps1" .. "\n"
 local ADDRESS_READY = FIND_ADDRESS .. script_file "windows_address/ready.ps1" .. "\n"
 local ADDRESS_START = powershell.in_session(ADDRESS_READY .. script_file "windows_address/start.ps1")
 local ADDRESS_STOP = powershell.in_session(FIND_ADDRESS .. script_file "windows_address/stop.ps1")
-local ADDRESS_STATUS = FIND_ADDRESS .. script_file "windows_address/status.ps1"
+local ADDRESS_STATUS = FIND_ADDRESS .. script_file "windows/link.ps1" .. "\n"
+    .. script_file "windows_address/status.ps1"
 
 --- Returns the resource for a floating address on Windows nodes, without NLB. The interface must not use DHCP.
 ---@param entry Address  an entry of group.addresses

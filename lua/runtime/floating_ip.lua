@@ -39,6 +39,13 @@ function floating_ip.is_on_linux(list)
     return group.floating ~= nil and has_interface ~= nil and not remote.on_windows()
 end
 
+--- Returns true if the resource's status tells whether its interface has a link.
+---@param r Resource
+---@return boolean
+function floating_ip.reports_link(r)
+    return r.kind == "address" or r.kind == "nlb"
+end
+
 --- Checks that the interface of each address has a carrier. Waits for the node only if its last status check has
 --- shown otherwise, or was about addresses that take effect at the next move.
 ---@param list ResourceList
@@ -53,7 +60,7 @@ function floating_ip.check_carrier(list, node)
     if started ~= list or list:lacks_link(node) then
         for i, r in ipairs(started) do
             local is_new = started == list and list:get_start_record().new:is_dispensable(i)
-            if r.kind == "address" and not is_new then
+            if floating_ip.reports_link(r) and not is_new then
                 local state, detail, is_down = resource.status(r, node)
                 if not state then
                     return nil, detail

@@ -372,7 +372,7 @@ function probe.disk(spec) end
 ---@return Probe
 function probe.gateway(spec) end
 
---- Returns a probe that fails if a Linux node has no carrier on the interface of a floating address.
+--- Returns a probe that fails if a node has no carrier on the interface of a floating address.
 ---@param spec ProbeOptions
 ---@return Probe
 function probe.carrier(spec) end

@@ -243,7 +243,7 @@ function unplug(node) end
 ---@return ScenarioAction
 function plug_in(node) end
 
---- Disconnects a Linux node from the clients' network, which has the floating addresses. The controller still reaches
+--- Disconnects a node from the clients' network, which has the floating addresses. The controller still reaches
 --- the node. To put the controller outside that network, write `cut("controller", "client")`.
 ---@param node string
 ---@return ScenarioAction
@@ -801,7 +801,7 @@ function roll_back_store() end
 ---@field records? "kept"|"lost" fate of journal records not yet confirmed as durable; the default is "lost"
 ---@field journal? "saved"|"restored" backs the journal up, or replaces it by that backup
 
---- Kills batond at once; if there are two controllers, name one: `kill_daemon("controller2", { restart = 2 })`.
+--- Kills batond at once; in a pool, the group's or the named one: `kill_daemon("controller2", { restart = 2 })`.
 ---@param controller? string|KillOptions
 ---@param options? KillOptions
 ---@return ScenarioAction

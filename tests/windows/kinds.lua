@@ -11,7 +11,7 @@ local pool, cluster = host.require "iis".pool { "SmarterMail" }, host.require "n
 
 local function test(name, f)
     model [[host.faults, host.events, host.ports, host.addresses, host.dhcp, host.address_state = {}, {}, {}, {}
-        host.nlb.interface, host.nlb.second_cluster, lab.server02.faults = "WAN", nil, {}
+        host.nlb.interface, host.nlb.second_cluster, lab.server02.faults, host.lacks_link = "WAN", nil, {}, nil
         host.services = { MailService = { status = "Running", start = "Manual", display = "SmarterMail" } }
         host.pools.SmarterMail, host.nlb.state, lab.log = "Started", "Started", {}]]
     function host.on_sleep() error "a wait that the test does not expect" end
@@ -430,6 +430,21 @@ test("address: DHCP is not turned off, and the address is found on any interface
     model "host.addresses['10.9.0.100'] = 'LAN'"
     has_state(address, "failed", "is on LAN, not on WAN")
     succeeds("stop", address)
+end)
+
+test("address and nlb: a lost link is reported, and ends a start that would wait for it", function()
+    local function reports(r, ...) equal({ resource.status(r, node) }, { ... }) end
+    model "host.lacks_link = 'Loopback Pseudo-Interface 1'"
+    reports(address, "stopped", "10.9.0.100 is absent")
+    reports(cluster, "running", "Converged")
+    model "host.lacks_link = 'WAN'"
+    reports(address, "stopped", "the link of WAN is down", true)
+    reports(cluster, "running", "the link of WAN is down", true)
+    model "host.addresses['10.9.0.100'], host.address_state, host.nlb.state = 'WAN', 'Tentative', 'Converging'"
+    reports(address, "running", "the link of WAN is down", true)
+    reports(cluster, "running", "the link of WAN is down", true)
+    succeeds("stop", address)
+    succeeds("stop", cluster)
 end)
 
 test("address: a link-local one is found despite its zone", function()

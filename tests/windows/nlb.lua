@@ -91,7 +91,7 @@ end
 function calls.functions.adapters(host)
     local list = {}
     for i, name in ipairs { "Loopback Pseudo-Interface 1", host.nlb.interface, host.nlb.second_cluster } do
-        list[i] = { get_guid(host, name), name }
+        list[i] = { get_guid(host, name), name, host.lacks_link == name and 2 or 1 } -- Down or Up
     end
     return list
 end

@@ -519,7 +519,7 @@ static void add_story_actions(struct fault_list *fault_list, struct player *play
     for (size_t i = 0; i < sizeof story_specs / sizeof story_specs[0]; i++) {
         add_faults_of_kind(fault_list, player, &story_specs[i]);
     }
-    if (has_linux_address(run_get_sim(player->run))) {
+    if (run_get_sim(player->run)->n_addresses > 0) {
         add_faults_of_kind(fault_list, player, &(struct fault_spec){SIM_LOSE_CARRIER, 0});
     }
     for (int i = 0; i < site->n_nodes; i++) {

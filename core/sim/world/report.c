@@ -182,6 +182,11 @@ void report_append(
             (struct report){"failed timed_out", .detail = "the status command does not answer"};
     }
     text_append(out, "%s", report.state);
+    if (sim->node[node].system == SIM_WINDOWS && sim->node[node].lacks_carrier &&
+        sim_is_address_resource(resource->name)) {
+        text_append(out, " unready: the link of WAN is down"); /* as windows/link.ps1 */
+        return;
+    }
     append_flag(out, "job", report.job);
     if (report_shows_jobs(resource)) {
         append_manager_fields(out, sim, node, resource, &report);

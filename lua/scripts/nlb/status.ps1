@@ -1,5 +1,5 @@
-# Prints the status line of an NLB node. Follows node.ps1.
-switch ($node.StatusCode) {
+# Prints the status line of an NLB node. Follows node.ps1 and windows/link.ps1.
+$line = switch ($node.StatusCode) {
     $null { throw 'Windows reports no StatusCode of an NLB node' }
     1005 { 'stopped: Stopped' }
     1006 { 'starting job: Converging' }
@@ -8,3 +8,4 @@ switch ($node.StatusCode) {
     1013 { 'stopped: Suspended' }
     default { "failed: NLB reports the status code $_" }
 }
+Add-LinkState $line $cluster.Interface

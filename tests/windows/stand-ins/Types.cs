@@ -102,10 +102,11 @@ namespace StandIn
         public static System.Net.IPAddress[] GetHostAddresses(string name) => [System.Net.IPAddress.Parse("192.0.2.9")];
     }
 
-    public record NetworkInterface(string Id, string Name)
+    public record NetworkInterface(string Id, string Name, int OperationalStatus)
     {
         public static NetworkInterface[] GetAllNetworkInterfaces() => Array.ConvertAll((object[])Model.Call("adapters"),
-            pair => new NetworkInterface((string)((object[])pair)[0], (string)((object[])pair)[1]));
+            row => new NetworkInterface((string)((object[])row)[0], (string)((object[])row)[1],
+                Convert.ToInt32(((object[])row)[2])));
         public object GetIPProperties() => null;
     }
 

@@ -180,9 +180,9 @@ function Test-Library {
     Test-Status 'the server' 'windows_watcher/state', 'windows/boot' 'check'
     Test-Status "the service $Service" 'windows_service/find', 'windows_service/leftovers', 'windows_service/status' $Service
     Test-Status "port $Port" 'windows/listener' $Port
-    Test-Status 'the NLB node' ($nlb + 'nlb/status') $Interface $noNlb
+    Test-Status 'the NLB node' ($nlb + 'windows/link' + 'nlb/status') $Interface $noNlb
     Test-Status "the pool $Pool" 'iis/pool', 'iis/status' $Pool $noIis
-    Test-Status 'a floating address' 'windows_address/find', 'windows_address/status' '192.0.2.1', $Interface
+    Test-Status 'a floating address' 'windows_address/find', 'windows/link', 'windows_address/status' '192.0.2.1', $Interface
     Test-Status 'a <commands> resource' 'windows_commands/line', 'windows_commands/status' 'exit 3'
     Test-Facts 'the service' 'windows_service/find', 'windows_service/facts' $Service 'start', 'account', 'version' '^$'
     Test-Facts 'the NLB node' ($nlb + 'nlb/facts') $Interface 'priority', 'initial', 'mode', 'vip', 'rule' $noNlb
