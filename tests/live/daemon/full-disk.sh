@@ -57,6 +57,7 @@ for nodes in "server01 server02" "server02 server01"; do
     touch "$work/nodes/$new.ok"
     start_daemon "$new.log"
     wait_for 20 owner_is "$old" || fail "batond does not start again on a full disk"
+    run_baton resume files >/dev/null || fail "the fault's earlier tries can't be reset"
     take_free_space
     rm "$work/nodes/$old.ok"
     wait_for 40 owner_is "$new" || fail "no failover to $new after a further start on a full disk"
