@@ -10,7 +10,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 ip link add nlb-monitor type veth peer name nlb-switch && ip link set nlb-monitor up || exit 2
 
 LUA_PATH=$(printf '%s?.lua;' "$here"/../../../lua/{,*/}) exec lua5.4 - <<'END'
-package.loaded.remote, package.loaded.powershell, package.loaded.resource = {}, {}, {}
+package.loaded.remote, package.loaded.powershell, package.loaded.resource = {}, { in_session = tostring }, {}
 function script_file(name) return io.open(package.path:match "^[^?]*" .. "scripts/" .. name):read "a" end
 group, param = { name = "mail", addresses = { { ip = "10.9.0.100" } } }, {}
 action = function() end
@@ -28,15 +28,15 @@ end
 
 local run, passed, failed = require("nlb").address_probe { every = 5 }.run, 0, 0
 for _, case in ipairs {
-    { false, true, "no other machine is seen with the address 10.9.0.100" },
-    { "52:54:00:00:00:01", true, "no other machine is seen with the address 10.9.0.100" }, -- it may be a router's
+    { false, nil, "the controller's neighbour table does not have 10.9.0.100" },
+    { "52:54:00:00:00:01", nil, "the controller's neighbour table does not have 10.9.0.100" }, -- it may be a router's
     { "02:bf:0a:09:00:64", true, "the cluster answers for 10.9.0.100" },
     { "03:bf:0a:09:00:64", true, "the cluster answers for 10.9.0.100" },
     { "01:00:5e:7f:00:64", true, "the cluster answers for 10.9.0.100" },
     { "52:54:00:00:00:02", false, "52:54:00:00:00:02 also has the address 10.9.0.100: remove it from that machine" },
     { "02:bf:0a:09:00:64", true, "the cluster answers for 10.9.0.100" },
 } do
-    local mac, wanted, words = table.unpack(case)
+    local mac, wanted, words = table.unpack(case, 1, 3)
     assert(not mac or os.execute("ip neighbour replace 10.9.0.100 dev nlb-monitor lladdr " .. mac))
     local ok, detail = run()
     if ok == wanted and detail == words then
