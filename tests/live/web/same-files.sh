@@ -8,7 +8,7 @@ web_up
 on_both 'cd /etc/nginx; echo "open sesame" >secret; chmod 600 secret; touch -d yesterday secret nginx.conf sites-*/default'
 on server01 'systemctl start nginx'
 require "the site is guarded" new --unit nginx --same-files /etc/nginx
-preflight() { lab_baton preflight --json | jq -r '.. | strings' >"$LAB_DIR/said"; }
+preflight() { lab_baton preflight --json | jq -r '(.. | objects | select(.name == "same-files")), . | .. | strings' >"$LAB_DIR/said"; }
 
 on server01 'cd /etc/nginx; sed -i "s,^\troot .*,\troot /s3cret;\n\tgzip off;," sites-available/default'
 preflight
