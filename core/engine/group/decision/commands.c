@@ -88,12 +88,12 @@ static enum baton_err begin_operator_move(
         BATON_OK) {
         return BATON_REFUSED;
     }
-    if (!force && owner != NULL && group_is_witnessed(g, g->owner)) {
+    if (!force && owner != NULL && g->rules.n_fences > 0 && group_is_witnessed(g, g->owner)) {
         return baton_fail(
             error, BATON_REFUSED,
             "Baton can't reach %s, but its service still answers another node. To fence %s all the "
-            "same: baton failover %s --force --reason TEXT",
-            owner->name, owner->name, g->name);
+            "same: baton failover %s --to %s --force --reason TEXT",
+            owner->name, owner->name, g->name, n->name);
     }
 
     bool is_unfit = n->health.ok != GROUP_YES || n->fsm.state != FSM_STANDBY;

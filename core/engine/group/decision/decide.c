@@ -62,13 +62,14 @@ static bool is_fence(struct review *r)
     return progress_has_operation(r->g, DECISION_FENCE);
 }
 
-/* A heartbeat begins a failover before any other node has been asked. */
+/* A heartbeat or an operator begins a move before any other node has been asked. */
 static bool is_witness_new(struct review *r)
 {
-    bool is_new = r->n->contact.witnessed_ms > r->op->began_ms ||
+    const struct group_intent *intent = &r->g->intent;
+    bool is_new = intent->by_operator || r->n->contact.witnessed_ms > r->op->began_ms ||
                   r->n->contact.server.witnessed_ms > r->op->began_ms;
 
-    return is_fence(r) && !is_fence_sent(r->op) && !r->g->intent.by_operator &&
+    return is_fence(r) && !is_fence_sent(r->op) && !intent->forced && !intent->fences &&
            group_is_witnessed(r->g, r->op->node) && is_new;
 }
 
