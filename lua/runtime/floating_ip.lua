@@ -62,10 +62,10 @@ function floating_ip.check_carrier(list, node)
             local is_new = started == list and list:get_start_record().new:is_dispensable(i)
             if floating_ip.reports_link(r) and not is_new then
                 local state, detail, is_down = resource.status(r, node)
-                if not state then
-                    return nil, detail
-                elseif is_down then
+                if is_down then
                     return false, detail
+                elseif not state or state == "unknown" then
+                    return nil, detail
                 end
             end
         end

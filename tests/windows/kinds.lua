@@ -445,6 +445,10 @@ test("address and nlb: a lost link is reported, and ends a start that would wait
     reports(cluster, "running", "the link of WAN is down", true)
     succeeds("stop", address)
     succeeds("stop", cluster)
+    model "host.lacks_link, host.nlb.state = nil, 'Disconnected'"
+    reports(cluster, "running", "the link of WAN is down", true)
+    model "host.nlb.interface = 'LAN'"
+    reports(address, "stopped", "there is no interface WAN", true)
 end)
 
 test("address: a link-local one is found despite its zone", function()

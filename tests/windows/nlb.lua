@@ -17,7 +17,7 @@ local nlb = { classes = {} }
 local cmdlets = calls.cmdlets
 
 local CODES = { Stopped = 1005, Converging = 1006, Started = 1007, Draining = 1009, Suspended = 1013,
-    Misconfigured = 1003 }
+    Misconfigured = 1003, Disconnected = 1014 }
 local DONE, ALREADY, DEFAULT_HOST = 1000, 1001, 1008
 local MODES, PROTOCOLS = { Single = 1, Multiple = 2, Disabled = 3 }, { Tcp = 1, Udp = 2, Both = 3 }
 

@@ -6,6 +6,7 @@ $line = switch ($node.StatusCode) {
     { @(1007, 1008) -contains $_ } { 'running: Converged' }
     1009 { 'stopping job: Draining' }
     1013 { 'stopped: Suspended' }
+    1014 { "running unready: the link of $($cluster.Interface) is down" } # It may serve again when that is back.
     default { "failed: NLB reports the status code $_" }
 }
 Add-LinkState $line $cluster.Interface
