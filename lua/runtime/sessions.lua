@@ -34,6 +34,7 @@ sessions.HAS_NO_ROOM = 1
 ---@field served integer
 ---@field waiting integer
 ---@field waited integer
+---@field blind? integer  see container/network.sh
 
 ---@class SessionEpisode  the time for which a port has left probes unanswered
 ---@field began number
@@ -58,7 +59,8 @@ local function count_sessions(node, port)
     for name, number in (result.ok and result.out or ""):gmatch "(%l+)=(%d+)" do
         count[name] = tonumber(number)
     end
-    return count.waited and count or nil
+    local may_miss_sessions = count.blind and count.open == 0
+    return count.waited and not may_miss_sessions and count or nil
 end
 
 --- Returns whether the sessions speak for the service, or nil if only a later count can tell.
