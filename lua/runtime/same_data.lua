@@ -54,11 +54,12 @@ local function can_read_token(node, token)
     end
 end
 
-local litter = {} -- the test files whose removal has got no answer
+local litter = {} -- the test files whose creation or removal has got no answer
 
 local function remove_token(node, token)
     if token then
-        litter[token] = run_script(node, "unmark", DROP, WIN_DROP, token).unknown or nil
+        local result = run_script(node, "unmark", DROP, WIN_DROP, token)
+        litter[token] = result.unknown or nil
     end
 end
 
@@ -98,6 +99,7 @@ local function write_token(list, node)
     local token = tostring((1 << 53) + random(1 << 53))
     local result = run_script(node, "mark", PUT, WIN_PUT, token)
     if not result.ok then
+        litter[token] = result.unknown or nil
         return nil, remote.format_error(result)
     end
     return token
@@ -181,14 +183,14 @@ function same_data.track(list, node, boot)
     if not (name and active) then
         return
     end
+    if node == active and node[name].last == "ok" then
+        remove_litter(node)
+    end
     local circumstances = ("%s %s %s %s"):format(boot, node[name].detail, active.name, group.paused)
     if seen[node] == circumstances then
         return
     end
     seen[node] = circumstances
-    if node == active and node[name].last == "ok" then
-        remove_litter(node)
-    end
     for _, standby in ipairs(node == active and group.nodes or { node }) do
         local can_tell = active[name].last == "ok" or record.unseen_tokens:get(standby.name)
         if standby ~= active and standby[name].last == "ok" and can_tell then
