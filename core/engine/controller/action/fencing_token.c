@@ -126,9 +126,10 @@ void controller_set_endpoint(struct controller *controller, int node, const stru
     struct fencing_tokens *m = &controller->fencing_tokens;
 
     group_set_endpoint(controller->group, node, site);
-    if (controller->group->node[node].identity.has_moved && !m->step.waits) {
+    if (controller->group->node[node].identity.has_moved) {
         /* A reply from the old address must not count for the new one. */
         world_cancel_pending(controller->world, &m->request[node]);
+        controller_restart_timer(controller, &m->timer, TOKENS_LATER_MS, on_check_timer);
     }
 }
 
