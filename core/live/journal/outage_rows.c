@@ -40,8 +40,9 @@ enum baton_err store_add_outages(
         sql, sizeof sql,
         "SELECT grp, began_ms, ended_ms, state, text FROM span WHERE state & %d IN (%d, %d)"
         " AND (?1 IS NULL OR grp = ?1) AND began_ms BETWEEN ?2 AND ?3"
+        " AND (ended_ms - began_ms != 1 OR state & %d = %d)" /* see span_tracker_update */
         " AND (?4 IS NULL OR instr(text, ?4)) %s ORDER BY began_ms DESC LIMIT ?5",
-        SPAN_STATE_MASK, SPAN_DOWN, SPAN_UNREACHABLE,
+        SPAN_STATE_MASK, SPAN_DOWN, SPAN_UNREACHABLE, SPAN_STATE_MASK, SPAN_DOWN,
         query->search != NULL ? "AND found(text, 'outage', 'down')" : "");
     err = store_prepare(store, sql, &stmt, error);
     if (err != BATON_OK) {
