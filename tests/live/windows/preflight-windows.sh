@@ -100,7 +100,7 @@ hosts_configure
 
 # ---- The anonymised support report -------------------------------------------------------------
 ok "a report is written" "$build/tools/baton/baton" preflight --report "$work/report.txt" --config "$work/baton.xml"
-for words in 'baton 3.' 'PowerShell 7.' "Get-NlbInstance Node" 'computer node2' 'mode Multicast' 'rule 0-65535 Single'; do
+for words in "$("$build/tools/baton/baton" --version)" 'PowerShell 7.' "Get-NlbInstance Node" 'computer node2' 'mode Multicast' 'rule 0-65535 Single'; do
     ok "the report has $words" grep -qF "$words" "$work/report.txt"
 done
 ok "and no name, address, secret or content of a file" \
