@@ -10,6 +10,13 @@ local findings = {}
 
 local PORT_FINDINGS = tables.to_set { "address", "certificate", "firewall", "queue", "replica" }
 
+--- Returns the places whose data moves with the service: the share, and the directories of the disks.
+---@param list ResourceList
+---@return string[]
+function findings.list_storage(list)
+    return tables.join({ group.share }, tables.list_field(list, "directory"))
+end
+
 --- Returns the accepted findings. Raises an error for an invalid one.
 ---@return string[]
 function findings.list_accepted()

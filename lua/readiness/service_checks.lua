@@ -75,10 +75,6 @@ local function list_moving(list)
     return moving
 end
 
-local function list_storage(list)
-    return tables.join({ group.share }, tables.list_field(list, "directory"))
-end
-
 local function is_mail_server(r)
     local port = r.port and known_ports.get(r.port)
     return port and port.name == "smtp" or MAIL_SERVERS[(r.unit or ""):match "^%l*"]
@@ -89,7 +85,7 @@ end
 local function list_local_files(list, node)
     local moving = list_moving(list)
     local has_queue = tables.find(moving, is_mail_server) ~= nil
-    local result = inspect(node, "local_files", LOCAL_FILES, moving, table.concat(list_storage(list), "\n"),
+    local result = inspect(node, "local_files", LOCAL_FILES, moving, table.concat(findings.list_storage(list), "\n"),
         table.concat(findings.list_accepted(), "\n"), has_queue and harmless.COLD_WRITES or harmless.WRITES,
         has_queue and "yes" or "")
     local files, hidden = {}, nil
@@ -109,7 +105,7 @@ end
 ---@param node Node
 ---@return string?
 function service_checks.find_hidden_data(list, node)
-    if not (list_moving(list)[1] and list_storage(list)[1]) or remote.is_windows(node) then
+    if not (list_moving(list)[1] and findings.list_storage(list)[1]) or remote.is_windows(node) then
         return nil
     end
     local result, _, hidden = list_local_files(list, node)
@@ -120,7 +116,7 @@ function service_checks.find_hidden_data(list, node)
 end
 
 local function check_data(list, active)
-    local storage = list_storage(list)
+    local storage = findings.list_storage(list)
     local result, files, hidden = list_local_files(list, active)
     if result.code == NO_PROCESSES then
         return "skipped", "Baton sees no open files of the service on " .. active.name

@@ -40,7 +40,7 @@ end
 ---@param subject TraceSubject
 ---@return string  the share and the directories of the disks, one on each line
 local function format_storage(subject)
-    return table.concat(tables.join({ group.share }, tables.list_field(subject.list, "directory")), "\n")
+    return table.concat(findings.list_storage(subject.list), "\n")
 end
 
 ---@param subject TraceSubject
