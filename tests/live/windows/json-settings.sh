@@ -99,7 +99,8 @@ unknown_format() {
     ok "an undo says that it can't read the failover setting" stops_with migrate "can't see whether failover is off again" --undo
     change 'share.files[(S .. [[\Service\.baton-in-use]]):lower()] = nil
         fill { [S .. [[\Service\Settings\domains.json]] ] = "{}" }'
-    ok "settings that have changed on the share are not replaced" stops_with init 'domains.json is newer'
+    ok "init sees from the changes that the share is in use" stops_with init 'SmarterMail already uses the share'
+    ok "... and replaces no settings there" is 'return at(S .. [[\Service\Settings\domains.json]])' '{}'
 }
 
 given_up() {
