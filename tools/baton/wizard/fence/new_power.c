@@ -229,10 +229,9 @@ static bool prompt_password(struct wizard *wizard, bool is_required)
 
 static bool set_further(struct wizard *wizard, const char *answer)
 {
-    char *name = strdup(answer), *value = name;
+    char *value = strdup(answer), *name = strsep(&value, "=");
     bool ok = true;
 
-    strsep(&value, "=");
     if (value != NULL) {
         ok = store_setting(wizard, name, value);
     } else if (text_equals(answer, NEW_NONE)) {
