@@ -41,6 +41,8 @@ struct command {
 struct shell {
     struct host *host;
     char id[40];
+    double idle_s; /* its IdleTimeOut; 0: none */
+    time_t used;
     struct command *commands;
     struct shell *prev, *next;
 };
@@ -293,11 +295,26 @@ static void shell_free(struct shell *shell)
     free(shell);
 }
 
+/* Deletes the shells that have had no request for their IdleTimeOut. */
+static void expire_shells(struct host *host)
+{
+    struct shell *shell, *next;
+
+    DL_FOREACH_SAFE(host->shells, shell, next)
+    {
+        if (shell->idle_s > 0 && difftime(time(NULL), shell->used) > shell->idle_s) {
+            shell_free(shell);
+        }
+    }
+}
+
 static void on_create(struct message *message)
 {
     struct evbuffer *out;
     struct shell *shell;
+    char idle[32];
 
+    expire_shells(message->host);
     if (message->host->n_shells >= SHELLS_MAX) {
         send_fault(
             message, "w:QuotaLimit", 2150859173u,
@@ -307,6 +324,9 @@ static void on_create(struct message *message)
     shell = calloc(1, sizeof *shell);
     shell->host = message->host;
     make_uuid(shell->id);
+    copy_xpath(message, "//*[local-name()='IdleTimeOut']", idle, sizeof idle);
+    shell->idle_s = idle[0] != '\0' ? parse_duration(idle) : 0;
+    shell->used = time(NULL);
     DL_APPEND(message->host->shells, shell);
     message->host->n_shells++;
     out = begin_response(message, XFER "CreateResponse");
@@ -549,6 +569,8 @@ static void on_delete(struct message *message, struct shell *shell)
 
 static void dispatch_in_shell(struct message *message)
 {
+    expire_shells(message->host);
+
     struct shell *shell = find_shell(message);
     struct command *command;
     char text[16];
@@ -563,6 +585,7 @@ static void dispatch_in_shell(struct message *message)
             "The request for the Windows Remote Shell failed because the shell was not found.");
         return;
     }
+    shell->used = time(NULL);
     if (strcmp(message->action, XFER "Delete") == 0) {
         on_delete(message, shell);
         return;
