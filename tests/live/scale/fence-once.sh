@@ -20,6 +20,12 @@ lab_on server02 sh -ec 'systemctl --quiet enable records; mount --bind -o ro /et
 lab_start_batond
 require "all groups run on server01" wait_for 90 groups_are server01 Active
 require "Baton knows what starts at boot" wait_for 70 not status_has "not known yet whether a resource starts"
+# A group without a fence shows that nowhere.
+knows_both() {
+    sqlite3 -readonly "$LAB_DIR/controller/state/journal.db" "SELECT text FROM start_record WHERE grp = 'mail'" |
+        grep -o autostart | wc -l | grep -x 2
+}
+require "... also for the group without a fence" wait_for 90 knows_both
 
 : >"$LAB_DIR/dead"
 lab_cut server01
