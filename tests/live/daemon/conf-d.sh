@@ -123,9 +123,10 @@ controllers() {
     theirs=$(watched c2 | grep -o 'g.' | head -n 1)
     ok "an old group was left alone" left_alone c2 "$theirs"
     ok "... and fails over" fails_over "$theirs"
-    sed -i s/127.0.0.1/127.0.0.9/ "$work/c2/conf.d/$theirs.xml"
-    ok "a changed node address is refused" refuses c2 "now names another machine"
-    sed -i s/127.0.0.9/127.0.0.1/ "$work/c2/conf.d/$theirs.xml"
+    sed -i s/127.0.0.1/127.0.0.9/ "$work/c2/conf.d/"*.xml
+    # Either controller may watch the first group. Each line is a pattern of its own.
+    ok "a changed node address is refused" refuses c2 $'now names another machine\nstill runs on the old machine'
+    sed -i s/127.0.0.9/127.0.0.1/ "$work/c2/conf.d/"*.xml
     sed 's/name = "service", start/name = "other", start/' "$here/files.lua" >"$work/other.lua"
     sed -i "s,$here/files.lua,$work/other.lua," "$work/c1/conf.d/$theirs.xml"
     ok "a changed resource in the other controller's group is accepted" reloads c1
