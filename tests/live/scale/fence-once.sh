@@ -23,7 +23,8 @@ require "Baton knows what starts at boot" wait_for 70 not status_has "not known 
 # A group without a fence shows that nowhere.
 knows_both() {
     sqlite3 -readonly "$LAB_DIR/controller/state/journal.db" "SELECT text FROM start_record WHERE grp = 'mail'" |
-        base64 -d | grep -ao autostart | wc -l | grep -x 2
+        base64 -d | LUA_PATH="$LAB_ROOT/lua/util/?.lua" lua5.4 -e 'local power = require("serial").decode(io.read "a").power
+            assert(power.server01.autostart == false and power.server02.autostart)'
 }
 require "... also for the group without a fence" wait_for 90 knows_both
 
