@@ -365,7 +365,9 @@ sub record_read {
         report('lost', 'a file that the service has read has no path on the server') if $process->{member};
     }
     return if !$path || ($is_in_root && $process->{container}); # an image's file
-    return if is_below($path, @moving) || $path =~ $HARMLESS_READS || $path =~ $HARMLESS_WRITES;
+    # A disk moves without the bind mounts that lead into it, unless they are resources too. A runtime makes its own.
+    my $stays = !$process->{container} && is_below($path, @disks) && !is_below($path, split /\n/, $ENV{DISKS});
+    return if (is_below($path, @moving) && !$stays) || $path =~ $HARMLESS_READS || $path =~ $HARMLESS_WRITES;
     my $links = $links{get_inode(stat $file)} // [];
     report('read', $_, $process->{source}) for $path, grep { $_ !~ $HARMLESS_READS } @$links;
 }

@@ -56,7 +56,9 @@ check "... and the standby is tested" lab_headline_has 'server02 is ready\.'
 on server02 'chmod 600 /opt/site/theme'
 preflight
 check "a file that the service may be unable to read is a finding" has_said '/opt/site/theme: the restricted access is only on server02'
-on server02 'chmod 644 /opt/site/theme; ln -sf /etc/shadow /opt/site/keys/key; chown -h nobody /opt/site/keys/key'
+on server02 'chmod 644 /opt/site/theme'
+preflight # A finding stays until its check passes.
+on server02 'ln -sf /etc/shadow /opt/site/keys/key; chown -h nobody /opt/site/keys/key'
 preflight
 check "later drift shows without a drill" has_said '/opt/site/keys/key'
 check "... and no link is followed as root" not grep -F '(root' "$LAB_DIR/said"
