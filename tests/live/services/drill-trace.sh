@@ -163,7 +163,7 @@ run 'unshare -m sh -c "mount --bind /opt/shop /opt/admin; mount --bind /srv/disk
     mkdir /opt/jail/data; mount --bind own /opt/jail/data; exec 3</opt/admin/notes
     echo x >/opt/view/db; echo x >/opt/jail/db; echo x >/opt/jail/data/db; until grep -q own/db $LOG; do sleep 0.02; done"
     store /opt/bound/db /var/lib/secret/name /var/lib/accepted/cache'
-expect 'read /opt/shop/notes' 'write /var/lib/shop/own/db' 'write /var/lib/secret/'
+expect 'read /opt/bound/db' 'read /opt/shop/notes' 'write /var/lib/shop/own/db' 'write /var/lib/secret/'
 end_processes && umount /opt/bound
 
 begin 'a container counts if the units have restarted it'
