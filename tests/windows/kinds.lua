@@ -432,7 +432,7 @@ test("address: DHCP is not turned off, and the address is found on any interface
     succeeds("stop", address)
 end)
 
-test("address and nlb: a lost link is reported, and ends a start that would wait for it", function()
+test("address and nlb: a lost link or a missing interface is reported, and a stop still works", function()
     local function reports(r, ...) equal({ resource.status(r, node) }, { ... }) end
     model "host.lacks_link = 'Loopback Pseudo-Interface 1'"
     reports(address, "stopped", "10.9.0.100 is absent")

@@ -1,4 +1,4 @@
-return scenario "a move that a restored store still has starts nothing" {
+return scenario "an old move in a restored store blocks the group, and breaks no promise" {
     at(110, drill()),
     at(200, roll_back_store()),
     at(278, crash "server01"),
