@@ -247,7 +247,7 @@ bool controller_is_down(const struct controller *controller);
 enum outage_bound {
     OUTAGE_AT_LEAST = 0, /* it may have begun before Baton could notice it */
     OUTAGE_ABOUT,
-    OUTAGE_AT_MOST, /* it may have begun more than a few seconds later */
+    OUTAGE_AT_MOST, /* it may have been more than a few seconds shorter */
     OUTAGE_PLAIN,   /* only for controller_format_outage: like ABOUT, but without that word */
 };
 

@@ -55,6 +55,7 @@ static void describe_outage(struct span *span, const struct controller_outage *o
         text_copy(span->why, sizeof span->why, outage->cause);
         span->has_cause = true;
     }
+    span->is_at_most |= span->state == SPAN_DOWN && outage->bound == OUTAGE_AT_MOST;
     if (span->state == SPAN_DOWN && outage->is_open) {
         span->is_unproven = !outage->is_proven;
     }
@@ -86,7 +87,6 @@ bool span_tracker_update(
         next.began_ms = outage->began_ms + offset_ms;
     }
     text_copy(next.why, sizeof next.why, service.why);
-    next.is_at_most = next.state == SPAN_DOWN && outage->bound == OUTAGE_AT_MOST;
     next.is_at_least = next.state == SPAN_DOWN && outage->bound == OUTAGE_AT_LEAST;
     describe_outage(&next, outage);
     *ended = *span;

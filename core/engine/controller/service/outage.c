@@ -409,6 +409,19 @@ static bool answers_since(const struct controller *c, int node, int64_t since_ms
     return false;
 }
 
+/* Behind a firewall, the nodes try only once a probe has timed out, so the first answer is late. */
+static bool is_seen_late(const struct controller *c, int node)
+{
+    const struct group *g = c->group;
+
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        if (service_is_client_probe(g, node, i) && g->node[node].health.probe[i].warning) {
+            return g->now_ms - c->outage.last.began_ms > EXACT_MS;
+        }
+    }
+    return false;
+}
+
 static void follow_outage(
     struct controller *c, const struct controller_service *service, bool is_overdue)
 {
@@ -431,6 +444,9 @@ static void follow_outage(
         outage->ended_ms = 0;
     } else if (outage->ended_ms == 0) {
         outage->ended_ms = c->group->now_ms;
+        if (outage->bound == OUTAGE_ABOUT && is_seen_late(c, service->node)) {
+            outage->bound = OUTAGE_AT_MOST;
+        }
     }
 }
 
