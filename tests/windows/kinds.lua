@@ -449,6 +449,8 @@ test("address and nlb: a lost link or a missing interface is reported, and a sto
     reports(cluster, "running", "the link of WAN is down", true)
     model "host.nlb.interface = 'LAN'"
     reports(address, "stopped", "there is no interface WAN", true)
+    model "host.lacks_link = 'all'"
+    equal({ (resource.status(address, node)) }, { "unknown" })
 end)
 
 test("address: a link-local one is found despite its zone", function()

@@ -93,7 +93,7 @@ function calls.functions.adapters(host)
     for i, name in ipairs { "Loopback Pseudo-Interface 1", host.nlb.interface, host.nlb.second_cluster } do
         list[i] = { get_guid(host, name), name, host.lacks_link == name and 2 or 1 } -- Down or Up
     end
-    return list
+    return host.lacks_link == "all" and {} or list -- "all": Windows lists none
 end
 
 local function add_class(name, write)

@@ -5,7 +5,8 @@ function Add-LinkState($line, $name) {
     $adapters = [Net.NetworkInformation.NetworkInterface]::GetAllNetworkInterfaces()
     $own = $adapters | Where-Object { $_.Name -eq $name }
     $state = $line.Split(':')[0].Replace('starting job', 'running')
-    if (($state -match 'failed|unready') -or (-not $adapters)) { return $line }
+    if (-not $adapters) { throw 'Windows lists no network interface' }
+    if ($state -match 'unready') { return $line }
     if (-not $own) { return "$state unready: there is no interface $name" }
     if (@(2, 5, 6, 7) -contains [int]$own.OperationalStatus) { return "$state unready: the link of $name is down" }
     $line
