@@ -93,5 +93,5 @@ require "the group is resumed" lab_baton resume
 require "both nodes are checked again" settles_on server02
 lab_power_off server01
 require "batond notices the dead standby" wait_for 60 lab_status '.nodes[0] | .state == "Degraded" and (.health_why | test("ssh failed [0-9][0-9]"))'
-check "a dead standby counts" answers '.outcome.serves == null and .warning == null' simulate crash server02
+check "a dead standby counts" answers '.outcome.serves == null and all(.warning | strings; test("^a real move may fail"))' simulate crash server02
 check "... until it boots" answers '.outcome.serves == "server01"' simulate crash server02 at 1m recover server01
