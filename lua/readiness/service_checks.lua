@@ -469,6 +469,9 @@ function service_checks.make(list, find_active, has_address)
         table.insert(checks, check { name = "local-data", title = "the data moves with the service", on = "group",
             timeout = 60, run = function() return check_data(list, find_active()) end })
     end
+    if findings.list_storage(list)[1] and #group.nodes > 1 and not remote.on_windows() then
+        table.insert(checks, require("entrances").make_check(list, find_active))
+    end
     local database = tables.find(services, function(r) return r.unit and DATABASES[r.unit:match "^%l*"] end)
         or tables.find(services, function(r) return r.unit and STORES[r.unit:match "^[^.]*"] end)
     if database and not param.on_gain then -- That command may promote a replica.

@@ -39,8 +39,15 @@ check "... and was never on the standby" has_stayed
 
 require "the group stops" lab_baton stop
 require "the data moves to the share" lab_on server01 cp -a /var/lib/redis/. "$LAB_SHARE/redis"
-require "... for both servers" lab_each link_to_share
+require "... for one server" link_to_share server01
 require "the group starts" lab_baton start
+check "the standby's own directory is a finding" wait_for 120 lab_status '.data.finding // "" | test("/var/lib/redis leads to .* not on server02")'
+lab_power_off server01
+check "... so a dead server is an alarm" wait_for 60 lab_headline_has 'DOWN.*/var/lib/redis'
+lab_boot server01
+check "... until it returns" wait_for 90 lab_is_active server01
+check "... and nothing has moved" has_stayed
+require "the standby gets the link too" link_to_share server02
 check "the finding ends by itself" wait_for 120 lab_all_well server01
 check "the service counts as unobserved again" wait_for 60 has_problem unobserved
 require "the unit gets a file of settings" lab_each add_environment_file
