@@ -108,6 +108,7 @@ lab_power_off server03
 LAB_AT=server04
 : >"$LAB_DIR/server04/runs-batond"
 require "two members are left" is_pool_of server01 server04
+require "the one on the standby takes the group" wait_for 60 lab_status '.controller == "server04"'
 require "they guard the group" wait_for 60 lab_all_well server01
 check "its state has lasted through all steps" lab_status ".epoch == $epoch and .blocked == null"
 check "they move the service to the new machine" lab_ask lab_baton failover mail --wait

@@ -99,7 +99,9 @@ check "that jail needs no exemption" grep '^limits server02 .*neither Postfix no
 require "Postfix rejects the probe's recipient" set_postfix server02 smtpd_hard_error_limit=20 smtpd_recipient_restrictions=reject
 check "preflight names the jail that counts that" grep -F "jail postfix bans rejected senders" <(preflight)
 require "fail2ban stops" lab_on server02 systemctl stop fail2ban
-check "a fail2ban that does not answer has not passed" grep -F 'Failed to access socket path' <(preflight)
+check "a stopped fail2ban bans nobody" grep '^limits server02 .*neither Postfix nor fail2ban' <(lab_preflight)
+lab_write server02 /usr/local/bin/fail2ban-client 755 <<<$'#!/bin/sh\necho "ERROR timed out" && exit 255'
+check "a fail2ban that does not answer has not passed" grep -F 'ERROR timed out' <(preflight)
 check "the rate limit has not disturbed the group" lab_all_well server01
 lab_log "$LAB_AT" | sed -n '/event=drilled/,$p' >"$LAB_DIR/since-drill"
 check "the log has the drill" test -s "$LAB_DIR/since-drill"
