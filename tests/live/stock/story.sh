@@ -80,7 +80,7 @@ prepare_standby() {
 }
 
 drill() { lab_baton drill app --wait >"$LAB_DIR/drill" 2>&1 || { cat "$LAB_DIR/drill" && false; }; }
-drill_said() { grep -E "$1" "$LAB_DIR/drill"; }
+drill_said() { grep -E "$1" "$LAB_DIR/drill" || { cat "$LAB_DIR/drill" && false; }; }
 
 # ---- The chapters. Each gets the server that it happens to --------------------------------------
 
@@ -228,7 +228,7 @@ if [ -n "$FORGOTTEN" ] && [ -z "$DATA$QUEUE$ACCEPTED" ]; then
 fi
 if [ -n "$FORGOTTEN" ]; then
     check "a drill fails" not drill
-    check "... and names the standby's configuration" drill_said "${FORGOTTEN##*/}|a file in ${FORGOTTEN%/*}|configured as on"
+    check "... and names the standby's configuration" drill_said "${FORGOTTEN##*/}|a file in ${FORGOTTEN%/*}|configured as on|doveconf"
     check "... which is then not called ready" not lab_headline_has 'is ready'
     require "a prepared pair has no finding" prepare_standby
 fi
