@@ -20,34 +20,41 @@ local NAME = "same-links"
 local PARTIAL = 3 -- an exit code of list.sh
 local PATHS_MAX = 500
 
--- A container's runtime makes its own mounts, and nobody keeps a service's data in root's home.
-local SKIPPED = harmless.match_reads {} .. "|" .. harmless.COLD_WRITES
-    .. "|^/root/|^/var/backups(/|$)|^/var/lib/(docker|containerd|containers)/(overlay|vfs|storage|io[.])|^/.*/_data$"
+-- No service keeps its data in root's home, or in the layers of an image.
+local SKIPPED = harmless.COLD_WRITES
+    .. "|^/root/|^/var/backups(/|$)|^/var/lib/(docker|containerd|containers/storage)/(overlay|vfs|rootfs|io[.])"
 
 ---@class Entrances
 ---@field words string[]  each path, followed by its target
----@field is_partial boolean  some directories could not be read
+---@field is_partial boolean  there may be more
+
+---@class EntranceCheck
+---@field list ResourceList
+---@field make_command fun(script: SharedText, ...: string): string[]  for a script that follows readiness/processes.sh
+---@field known table<Node, Entrances>  the last answer of each node
 
 --- Returns the node's entrances, or nil and an error. Waits.
----@param list ResourceList
+---@param self EntranceCheck
 ---@param node Node
 ---@return Entrances?, string?
-local function fetch_entrances(list, node)
-    local command = remote.shell(LIST, group.share or "", table.concat(findings.list_storage(list), "\n"), SKIPPED,
-        table.concat(findings.list_accepted(), "\n"))
+local function fetch_entrances(self, node)
+    local command = self.make_command(LIST, group.share or "", table.concat(findings.list_storage(self.list), "\n"),
+        SKIPPED, table.concat(findings.list_accepted(), "\n"))
     local result = node:exec { command = command, timeout = 60, confidential = true,
         summary = "list the links to the shared data" }
     if not (result.ok or result.code == PARTIAL) then
         return nil, ("can't list the links on %s: %s"):format(node.name, remote.format_error(result))
     end
-    local words = {}
-    for path, target in result.out:gmatch "(/[^\t\n]*)\t(/[^\n]*)\n" do
-        table.move({ path, target }, 1, 2, #words + 1, words)
+    local found = { words = {}, is_partial = not result.ok or result.truncated == true }
+    for path, target in result.out:gmatch "(/[^\t\n]*)\t([^\n]+)\n" do
+        if #found.words == 2 * PATHS_MAX then
+            found.is_partial = true
+            break
+        end
+        table.move({ path, target }, 1, 2, #found.words + 1, found.words)
     end
-    if result.truncated or #words > 2 * PATHS_MAX then
-        return nil, ("%s has too many links to the shared data; list their directory in accepted"):format(node.name)
-    end
-    return { words = words, is_partial = not result.ok }
+    self.known[node] = found
+    return found
 end
 
 --- Returns the result of a check for a path that leads to shared data on `model`, but not on `node`. Waits.
@@ -56,26 +63,40 @@ end
 ---@param model Node
 ---@return string, string, Advice
 local function describe_lack(path, node, model)
-    local name, is_whole = file_text.name({ model }, path)
-    local shown = is_whole and path or "/FULL/PATH"
-    local advice = { "on %s, make %s the same link or mount as on %s", node.name, shown, model.name }
+    local name, is_whole = file_text.name({ model.silent and node or model }, path)
+    local advice = { "on %s, make %s the same link or mount as on %s", node.name, path, model.name }
+    if not is_whole then
+        advice = { "compare the output of findmnt, and of find %s -type l, on %s and %s",
+            name:match "^a file in (.*)" or "/var", model.name, node.name }
+    end
     return "local", ("%s leads to the shared data on %s, but not on %s"):format(name, model.name, node.name),
-        findings.extend_advice(advice, { shown })
+        findings.extend_advice(advice, { is_whole and path or "/FULL/PATH" })
 end
 
---- Returns the result of the check. Waits.
----@param list ResourceList
+--- Returns true if the node has an open finding.
+---@param self EntranceCheck
+---@param node Node
+---@return boolean
+local function has_finding(self, node)
+    return data_findings.get_checked(self.list:get_start_record().observations, NAME, node) ~= nil
+end
+
+--- Returns the result of the check. A finding can be cured while `model` is dead. Waits.
+---@param self EntranceCheck
 ---@param node Node
 ---@param model Node
 ---@return boolean|string|nil, string, Advice?
-local function compare(list, node, model)
-    local found, why = fetch_entrances(list, model)
+local function compare(self, node, model)
+    local found, why = model.silent and has_finding(self, node) and self.known[model] or nil, nil
+    if not found then
+        found, why = fetch_entrances(self, model)
+    end
     if not found then
         return nil, why or ""
     end
     local answers, is_partial = {}, found.is_partial
     if found.words[1] then
-        local result = node:exec { command = remote.shell(COMPARE, table.unpack(found.words)), timeout = 60,
+        local result = node:exec { command = self.make_command(COMPARE, table.unpack(found.words)), timeout = 60,
             confidential = true, summary = "follow the links to the shared data" }
         for answer in result.out:gmatch "(%l+)\n" do
             table.insert(answers, answer)
@@ -86,15 +107,14 @@ local function compare(list, node, model)
     end
     for i, answer in ipairs(answers) do
         local path = found.words[2 * i - 1]
-        local is_shortcut = answer == "missing" and path:find "^/home/[^/]+/[^/]+$"
-        if answer == "unread" then
-            is_partial = true
-        elseif answer ~= "same" and not is_shortcut then
+        -- People make shortcuts in their homes.
+        if answer == "other" or answer == "missing" and not path:find "^/home/[^/]+/" then
             return describe_lack(path, node, model)
         end
+        is_partial = is_partial or answer == "unread"
     end
     if is_partial then
-        return "skipped", "Baton's login may not read all directories"
+        return "skipped", ("Baton may not read all paths, or there are over %d links"):format(PATHS_MAX)
     end
     return true, "as on " .. model.name
 end
@@ -102,16 +122,17 @@ end
 --- Returns the check. A node that was forced to take over keeps its finding until it equals the other nodes.
 ---@param list ResourceList
 ---@param find_active fun(): Node
+---@param make_command fun(script: SharedText, ...: string): string[]  see EntranceCheck
 ---@return Check
-function entrances.make_check(list, find_active)
+function entrances.make_check(list, find_active, make_command)
+    local self = { list = list, make_command = make_command, known = {} }
     local function run(node)
         if node ~= find_active() then
-            return compare(list, node, find_active())
+            return compare(self, node, find_active())
         end
-        local has_finding = data_findings.get_checked(list:get_start_record().observations, NAME, node)
-        for _, other in ipairs(has_finding and group.nodes or {}) do
+        for _, other in ipairs(has_finding(self, node) and group.nodes or {}) do
             if other ~= node then
-                local result, detail, advice = compare(list, node, other)
+                local result, detail, advice = compare(self, node, other)
                 if result ~= true then
                     return result, detail, advice
                 end

@@ -39,14 +39,18 @@ local function list_services(list)
     return services
 end
 
--- Runs a script that follows processes.sh, for these resources. Waits.
-local function inspect(node, query, script, services, ...)
+-- Returns the command for a script that follows processes.sh, for these resources.
+local function make_command(script, services, ...)
     local names = {}
     for _, r in ipairs(services) do
         table.insert(names, r.unit or r.port or "")
     end
-    local text = unit_scripts.READ_SERVICE .. PROCESSES .. "\n" .. script
-    return node:exec { command = remote.shell(text, table.concat(names, " "), ...), timeout = 25, query = query }
+    return remote.shell(unit_scripts.READ_SERVICE .. PROCESSES .. "\n" .. script, table.concat(names, " "), ...)
+end
+
+-- Waits.
+local function inspect(node, query, script, services, ...)
+    return node:exec { command = make_command(script, services, ...), timeout = 25, query = query }
 end
 
 -- Returns the listeners of the resources as a list of { protocol, address, port }; nil if they are unknown. Waits.
@@ -470,7 +474,8 @@ function service_checks.make(list, find_active, has_address)
             timeout = 60, run = function() return check_data(list, find_active()) end })
     end
     if findings.list_storage(list)[1] and #group.nodes > 1 and not remote.on_windows() then
-        table.insert(checks, require("entrances").make_check(list, find_active))
+        table.insert(checks, require("entrances").make_check(list, find_active,
+            function(script, ...) return make_command(script, list_moving(list), ...) end))
     end
     local database = tables.find(services, function(r) return r.unit and DATABASES[r.unit:match "^%l*"] end)
         or tables.find(services, function(r) return r.unit and STORES[r.unit:match "^[^.]*"] end)

@@ -19,6 +19,9 @@
 #define READINESS_DRILL_FINDINGS "drill-findings"
 #define READINESS_OBSERVED       "observed"
 
+/* The name of the check of lua/readiness/entrances.lua. */
+#define READINESS_LINKS "same-links"
+
 /* The name of the check of each node that needs no policy. */
 #define READINESS_FENCING_TOKENS "fencing-tokens"
 

@@ -1,42 +1,71 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154  # follows source.sh
-# The arguments are the pairs "PATH TARGET" that list.sh has found on another server. Prints one word for each:
+# shellcheck disable=SC2154,SC2086  # follows readiness/processes.sh and source.sh; $seen is a list
+# After the services $1 come the pairs "PATH TARGET" that list.sh has found on another server. Prints a word for each:
 #
-#   same       the path leads there too, or will once systemd has mounted it for a service
-#   missing    nothing has that name
+#   same       the path leads there too, or will once systemd has mounted it for the services
 #   other      it leads elsewhere
-#   unread     this login may not look
-export LC_ALL=C
+#   missing    its directory has no such name
+#   absent     that directory is missing too
+#   unread     this login may not look, or the share is not mounted here
+services=$1
+shift
 
-is_on_file_server() {
-    resolve_mount "$1" && case " $NETWORK_FILE_SYSTEMS " in *" $mount_type "*) ;; *) false ;; esac
-}
+# The servers may spell the file server's name differently.
+is_same_export() { set -- "${1%/}/" "${2%/}/" && [ "${1#*[!/]/}" = "${2#*[!/]/}" ]; }
+is_export() { case $1 in //* | [!/]*:*) ;; *) false ;; esac; }
 
 # A disk is mounted on one server only, so a link to it is compared by its text.
 leads_to() { # PATH TARGET
-    if [ "$1" = "$2" ]; then
-        is_on_file_server "$1"
+    if is_export "$2"; then
+        source=$(print_source "$1") && is_export "$source" && is_same_export "$source" "$2"
     else
         real=$(realpath -m -- "$1") && [ "$real" = "$(realpath -m -- "$2")" ] && return
         source=$(print_source "$1") && [ "$source" = "$(print_source "$2")" ]
     fi
 }
 
-is_mounted_on_demand() {
-    systemctl show --value -p RequiredBy -- "$(systemd-escape --path --suffix=mount -- "$1")" | grep -q '[.]service'
-} 2>/dev/null
+is_required() { # UNIT
+    for service in $services; do
+        if read_service "$service" && systemctl show --value -p Requires -- $seen | tr -d '"' | sed 's/\\\\/\\/g' |
+            tr ' ' '\n' | grep -qxF -e "$1"; then
+            return 0
+        fi
+    done
+    return 1
+}
+
+will_lead_to() { # PATH TARGET
+    ! is_mount_point "$1" && mount_unit=$(systemd-escape --path --suffix=mount -- "$1") && is_required "$mount_unit" &&
+        what=$(systemctl show --value -p What -- "$mount_unit") || return
+    if is_export "$what" && is_export "$2"; then
+        is_same_export "$what" "$2"
+    elif is_export "$what"; then
+        is_same_export "$what" "$(print_source "$2")"
+    else
+        leads_to "${what:-none}" "$2"
+    fi
+}
+
+# Prints the word for a path that does not lead to its target.
+classify() { # PATH TARGET
+    if error=$(stat -- "$1" 2>&1 >/dev/null); then
+        if ! is_export "$2" && [ ! -e "$2" ] && is_mount_point "$1"; then echo unread; else echo other; fi
+        return
+    fi
+    case $error in
+    *': No such file or directory' | *': Not a directory')
+        if [ -d "${1%/*}/" ]; then echo missing; else echo absent; fi
+        ;;
+    *) echo unread ;;
+    esac
+}
 
 list_mounts >/dev/null || exit
 while [ $# -gt 0 ]; do
-    if leads_to "$1" "$2" 2>/dev/null || is_mounted_on_demand "$1"; then
+    if { leads_to "$1" "$2" || will_lead_to "$1" "$2"; } >/dev/null 2>&1; then
         echo same
-    elif error=$(stat -- "$1" 2>&1 >/dev/null); then
-        echo other
     else
-        case $error in
-        *': No such file or directory' | *': Not a directory') echo missing ;;
-        *) echo unread ;;
-        esac
+        classify "$1" "$2"
     fi
     shift 2
 done

@@ -1,26 +1,56 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2016  # follows source.sh; for awk
-# Prints "PATH<tab>TARGET" for each link or mount by which a program gets to shared data under another name:
+# shellcheck disable=SC2154,SC2016  # follows readiness/processes.sh and source.sh; for awk
+# Prints "PATH<tab>TARGET" for each name by which a program gets to shared data:
 #
-# - a link to the share $1, or to one of the directories in the lines of $2, which include the share and the disks;
-# - another mount of a part of the share;
-# - below /var, where services keep data, also a link to any file server, or a mount of one. That is its own target.
+# - a link to one of the directories in the lines of $3, which are the share $2 and the disks, or to another such name;
+# - a mount of a part of the share;
+# - a mount of another file server, on which the services $1 have a file open. Its target is the export.
 #
-# The paths that match the expression $3, and those at or below the lines of $4, are left out. Follows no link, and
+# The paths that match the expression $4, and those at or below the lines of $5, are left out. Follows no link, and
 # enters no file server. Exits with 3 if it may not read a directory, after printing what it has found.
-export LC_ALL=C SHARE="$1" SKIPPED="$3" NETWORK=" $NETWORK_FILE_SYSTEMS "
-SHARE_ORIGIN=''
+export SHARE="$2" SKIPPED="$4" ACCEPTED="$5" NETWORK=" $NETWORK_FILE_SYSTEMS "
+SHARE_SOURCE=''
 if [ -n "$SHARE" ]; then
-    SHARE_ORIGIN=$(print_source "$SHARE") || { echo "$SHARE is missing, or does not answer" >&2 && exit 1; }
+    SHARE_SOURCE=$(print_source "$SHARE") || { echo "$SHARE is missing, or does not answer" >&2 && exit 1; }
 fi
-STORAGE=$(printf '%s\n' "$2" && printf '%s\n' "$2" | tr '\n' '\0' | xargs -0 realpath -m --) || exit 1
-mounts=$(list_mounts) || exit 1
-export STORAGE SHARE_ORIGIN ACCEPTED="$4"
+STORAGE=$(printf '%s\n' "$3" && printf '%s\n' "$3" | tr '\n' '\0' | xargs -0 realpath -m --) || exit 1
+mounts=$(list_mounts) && pids=$(list_processes "$1") || exit 1
+# The search stays on the server's own disks.
+CLOSED=$(
+    printf '%s\n' "$mounts" | awk -F '\t' 'index(ENVIRON["NETWORK"], " " $3 " ") || $3 ~ /^(autofs|fuse)/ { print $5 }'
+    printf '%s\n' "$STORAGE" "$ACCEPTED"
+)
+closed_pattern=$(printf '%s\n' "$CLOSED" | sed '/^$/d; s/[][\\.*+?^$(){}|]/\\&/g' | paste -sd '|')
+export STORAGE SHARE_SOURCE CLOSED
 
-FUNCTIONS='
+search() { # DEPTH DIRECTORY…
+    depth=$1
+    shift
+    find "$@" -maxdepth "$depth" -regextype posix-extended -regex "$closed_pattern|($SKIPPED).*|.*[[:cntrl:]].*" -prune \
+        -o -type l ! -lname '*[[:cntrl:]]*' -printf 'link\t%p\t%h\t%l\n' -o -path /etc -printf 'searched\n' 2>&1
+}
+
+list_open_paths() {
+    for pid in $pids; do
+        printf '%s\n' "/proc/$pid/fd" "/proc/$pid/cwd"
+    done | xargs -r sh -c 'find "$@" -lname "/*" ! -lname "*[[:cntrl:]]*" -printf "open\t%l\n"' sh
+} 2>/dev/null
+
+{
+    printf '%s\n' "$mounts"
+    list_open_paths
+    search 5 /var
+    search 4 /etc /srv /opt /data /usr/local
+    search 1 /
+    search 3 /home
+} | awk -F '\t' '
 function is_in(path, lines, tops, i) {
     for (i = split(lines, tops, "\n"); i > 0; i--) if (tops[i] != "" && index(path "/", tops[i] "/") == 1) return 1
     return 0
+}
+function has_parent_in(set, path) {
+    while (path != "" && !(path in set)) sub(/\/[^\/]*$/, "", path)
+    return path
 }
 function simplify(path, names, kept, count, depth, i) {
     count = split(path, names, "/")
@@ -32,48 +62,33 @@ function simplify(path, names, kept, count, depth, i) {
     return path
 }
 function report(path, target) {
+    if (path in shared) return
+    shared[path]
     if (path !~ ENVIRON["SKIPPED"] && !is_in(path, ENVIRON["STORAGE"] "\n" ENVIRON["ACCEPTED"])) print path "\t" target
-}'
-
-# The search stays on the server's own disks.
-closed=$(printf '%s\n' "$mounts" | awk -F '\t' '$3 !~ /^(ext[234]|xfs|btrfs|zfs|f2fs|bcachefs|jfs|reiserfs)$/ &&
-    $5 ~ /^\/[^\/]+\/./ { print $5 }' && printf '%s\n' "$STORAGE" "$ACCEPTED")
-tops=$(printf '%s\n' "$mounts" | awk -F '\t' 'index(ENVIRON["NETWORK"] "autofs ", " " $3 " ") { print $5 }')
-CLOSED=$(printf '%s\n' "$closed" "$tops" | sed '/^$/d; s/[][\\.*+?^$(){}|]/\\&/g' | paste -sd '|')
-
-search() { # DEPTH DIRECTORY…
-    depth=$1
-    shift
-    find "$@" -maxdepth "$depth" -regextype posix-extended -regex "$CLOSED|($SKIPPED).*|.*[[:cntrl:]].*" -prune \
-        -o -type l ! -lname '*[[:cntrl:]]*' -printf 'link\t%p\t%h\t%l\n' -o -path /etc -printf 'searched\n' 2>&1
 }
-
-{
-    printf '%s\n' "$mounts"
-    search 4 /etc /var /srv /opt /data /usr/local
-    search 3 /home
-    search 1 /
-} | awk -F '\t' "$FUNCTIONS"'
-    $1 == "searched" { has_searched = 1; next }
-    $1 == "link" {
-        target = simplify($4 ~ /^\// ? $4 : $3 "/" $4)
-        if (is_in(target, ENVIRON["STORAGE"]) || ($2 ~ /^\/var\// && is_in(target, servers))) report($2, target)
-        next
+BEGIN { for (i = split(ENVIRON["STORAGE"], tops, "\n"); i > 0; i--) shared[simplify(tops[i])] }
+$1 == "searched" { has_searched = 1; next }
+$1 == "link" { link[++count] = $2; target[count] = simplify($4 ~ /^\// ? $4 : $3 "/" $4); next }
+$1 == "open" { if ((top = has_parent_in(exports, $2)) != "") report(top, exports[top]); next }
+/^[0-9]+\t/ {
+    source = $6; sub(/\/$/, "", source); source = source simplify($4)
+    # A person, a container runtime or the start of a chroot has made these.
+    if ($5 ~ /^\/(mnt|media)(\/|$)|\/(chroot|docker|containerd|containers|kubelet)\/|\/_data$/ ||
+        !is_in(source, ENVIRON["SHARE_SOURCE"])) {
+        if (index(ENVIRON["NETWORK"], " " $3 " ") && $5 != "/") exports[$5] = source
+    } else report($5, ENVIRON["SHARE"] substr(source, length(ENVIRON["SHARE_SOURCE"]) + 1))
+    next
+}
+/: No such file or directory$/ { next }
+{ path = $0; sub(/^find: ./, "", path); sub(/.: [^:]*$/, "", path) }
+is_in(path, ENVIRON["CLOSED"]) { next }
+/: Permission denied$/ { is_partial = 1; next }
+{ error = $0; sub(/.*: /, "", error) }
+END {
+    for (round = 1; round <= 4; round++) {
+        for (i = 1; i <= count; i++) if (has_parent_in(shared, target[i]) != "") report(link[i], target[i])
     }
-    /^[0-9]+\t/ {
-        origin = $6; sub(/\/$/, "", origin); origin = origin simplify($4)
-        is_remote = index(ENVIRON["NETWORK"], " " $3 " ")
-        if (is_remote) servers = servers "\n" $5
-        if (is_in(origin, ENVIRON["SHARE_ORIGIN"])) {
-            report($5, ENVIRON["SHARE"] substr(origin, length(ENVIRON["SHARE_ORIGIN"]) + 1))
-        } else if (is_remote && $5 ~ /^\/var\//) report($5, $5)
-        next
-    }
-    /: No such file or directory$/ { next }
-    /: Permission denied$/ { is_partial = 1; next }
-    { error = $0 }
-    END {
-        if (error == "" && has_searched) exit is_partial ? 3 : 0
-        print (error == "" ? "the search has not begun" : "the search has failed") | "cat >&2"
-        exit 1
-    }'
+    if (error == "" && has_searched) exit is_partial ? 3 : 0
+    print "the search has failed: " (error == "" ? "it has not seen /etc" : error) | "cat >&2"
+    exit 1
+}'

@@ -47,6 +47,11 @@ check "... so a dead server is an alarm" wait_for 60 lab_headline_has 'DOWN.*/va
 lab_boot server01
 check "... until it returns" wait_for 90 lab_is_active server01
 check "... and nothing has moved" has_stayed
+lab_write server02 /etc/systemd/system/var-lib-redis.mount <<<"[Mount]"$'\n'"What=$LAB_SHARE/redis"$'\nWhere=/var/lib/redis\nOptions=bind'
+lab_write server02 /etc/systemd/system/redis-server.service.d/data.conf <<<$'[Unit]\nRequiresMountsFor=/var/lib/redis'
+lab_on server02 systemctl daemon-reload
+check "a mount that the unit requires would do" grep '^same-links server02 .*as on server01' <(lab_preflight)
+lab_on server02 sh -c 'cd /etc/systemd/system && rm var-lib-redis.mount redis-server.service.d/data.conf && systemctl daemon-reload'
 require "the standby gets the link too" link_to_share server02
 check "the finding ends by itself" wait_for 120 lab_all_well server01
 check "the service counts as unobserved again" wait_for 60 has_problem unobserved

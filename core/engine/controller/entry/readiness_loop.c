@@ -115,6 +115,19 @@ static void recheck_observation(struct readiness *checks, const struct readiness
     }
 }
 
+/* The data may have moved by a link that only the owner has. */
+static void recheck_links(const struct controller *c, const struct readiness_item *passed)
+{
+    int first = readiness_find(c->ready.checks, READINESS_LINKS);
+
+    if (first >= 0 && readiness_is_about_data(passed->name) &&
+        strcmp(passed->name, READINESS_LINKS) != 0) {
+        for (int node = 0; node < c->group->n_nodes; node++) {
+            readiness_run_check(c->ready.checks, first + node);
+        }
+    }
+}
+
 /* A server that has returned may be the reference of the owner again; see reference.lua. */
 static void recheck_owner(const struct controller *c, const struct readiness_item *passed)
 {
@@ -141,6 +154,7 @@ static void on_check_result(
     }
     if (before->asked && before->outcome != GROUP_OK && item->outcome == GROUP_OK) {
         recheck_owner(c, item);
+        recheck_links(c, item);
     }
     ready->unconfirmed = ready->unconfirmed == index ? -1 : ready->unconfirmed;
     if (!before->asked) {

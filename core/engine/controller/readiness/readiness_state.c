@@ -70,8 +70,9 @@ void readiness_state_handle_record(struct controller *c, const struct group_reco
     if (has_moved) {
         check_new_owner(c);
     }
-    if (c->ready.reported &&
-        (has_moved || record->kind == GROUP_REC_GRANT || record->kind == GROUP_REC_RESUME)) {
+    if (c->ready.reported
+            ? has_moved || record->kind == GROUP_REC_GRANT || record->kind == GROUP_REC_RESUME
+            : has_moved && c->ready.checks != NULL && readiness_summary(c->ready.checks).asked > 0) {
         repeat_checks(c);
     }
 }
