@@ -66,6 +66,9 @@ static const struct {
     {"set { fence = 'hook' }, at(60, unplug 'controller', crash 'server01'), at(80, rescue 'server02'),"
      "at(90, plug_in 'controller')",
      {"* " FAILURE, "* " BROKEN}},
+    /* A process that survives its stop serves until the fence. */
+    {"set { fence = 'hook' }, at(30, survive_kill 'server01', failover())",
+     {"* " FAILURE, "* " BROKEN "Outage: less than 1 s*"}},
     {"at(60, stop())", {"* " PLANNED}},
     {"at(60, slow_stop('server01', 5), failover()), at(62, crash 'server02')",
      {"* a failure on server02*move to server02 was cancelled*", "* server02 still needs repair after a failure*"}},

@@ -348,6 +348,8 @@ static bool observe_node(struct controller *c, int node)
     }
     if (!e->is_stopped && n->health.ok == GROUP_NO && !g->move.by_operator) {
         add_cause(c, RANK_UNHEALTHY, "%s became unhealthy: %s", n->name, n->health.why);
+    } else if (c->outage.outlasts_stop && !g->move.by_operator) {
+        add_cause(c, RANK_UNHEALTHY, "the service on %s could not be stopped", n->name);
     }
     e->is_stopped = true;
     add_source(e, g->operation.step.began_ms, g->operation.step.began_ms);
@@ -473,6 +475,20 @@ static void close_outage(struct controller *c)
     c->outage = (struct outage_tracker){.last = *outage};
 }
 
+/* A stop that hangs is no outage while clients are still answered. */
+static void close_if_still_answered(struct controller *c, const struct controller_service *service)
+{
+    int64_t ended_ms = c->outage.last.ended_ms;
+
+    if (ended_ms != 0 && c->group->now_ms - ended_ms > EXACT_MS && c->outage.evidence.is_stopped &&
+        service->node == c->availability.server &&
+        find_down_resource(c->group, service->node) >= 0) {
+        close_outage(c);
+        c->outage.served_ms = ended_ms;
+        c->outage.evidence.is_stopped = c->outage.outlasts_stop = true;
+    }
+}
+
 /* ---- Tracking ---- */
 
 /* Returns true if clients have lost a service that was up. A crash or Baton's own stop is proof,
@@ -485,6 +501,9 @@ static bool has_begun(const struct controller *c, const struct controller_servic
 
     if (service->level != SERVICE_IN_DOUBT || resource < 0 || status->listener[0] != '\0') {
         return service->level >= SERVICE_UNREACHABLE;
+    }
+    if (c->outage.outlasts_stop) {
+        return !service_answers(c->group, node);
     }
     return c->outage.evidence.is_stopped ||
            status->resource[resource].condition.value == CONDITION_FAILED;
@@ -508,8 +527,10 @@ static void watch_service(struct controller *c, const struct controller_service 
     struct outage_evidence *e = &c->outage.evidence;
 
     track_doubt(c, service);
-    /* A stop that hangs is no outage while clients are still answered. */
-    if (e->is_stopped && answers_since(c, node, e->failing_ms + EXACT_MS)) {
+    c->outage.outlasts_stop &= service->level != SERVICE_UP;
+    /* The outage of a stop begins after the last answer. */
+    if (e->is_stopped &&
+        answers_since(c, node, e->failing_ms + (c->outage.outlasts_stop ? 0 : EXACT_MS))) {
         e->working_ms = e->failing_ms = c->group->now_ms;
     }
     if (!observe_node(c, node) && is_sound) {
@@ -553,6 +574,7 @@ void outage_update(struct controller *c, const struct controller_service *servic
     }
     if (outage->is_open) {
         follow_outage(c, service, is_overdue);
+        close_if_still_answered(c, service);
     }
 
     bool is_new =
