@@ -204,7 +204,7 @@ static void add_resource(struct story *s, int64_t at_ms, const struct scenario_a
 
 /* Adds what often happens while `action` lasts. A server is silent during its maintenance, and a
  * service is stopped in a pause. A fault of the start or stop shows only when the service fails, or
- * when it leaves a node that has lost its gateway. */
+ * when it leaves a node that has lost its gateway. One of the fence shows when a server hangs. */
 static void add_companion(
     struct story *s, int64_t at_ms, int64_t lasts_ms, const struct scenario_action *action)
 {
@@ -229,6 +229,9 @@ static void add_companion(
         if (count > 0) {
             add_step(s, at_ms, &companion);
         }
+    } else if (action->kind == SCENARIO_FAULT && action->fault.kind == SIM_FENCE_FAILS) {
+        companion = make_fault(SIM_HANG, SIM_NODE + draw(s, s->n_nodes));
+        add_period(s, at_ms, lasts_ms + draw_ms(s, LASTING_MS, HOUR_MS), &companion);
     } else if (is_latent) {
         companion = *action;
         companion.fault.kind = SIM_CRASH_SERVICE;
