@@ -16,14 +16,14 @@ saturate() {
     lab_ssh "$1" "for i in \$(seq $((6 * $(nproc)))); do setsid -w timeout $seconds sh -c 'while :; do :; done' & done
         timeout $seconds sh -c 'while sleep 40; do sudo systemctl daemon-reload; done'; wait" </dev/null
 }
-count_actions() { lab_log | grep -cE 'event=(step|failover|remediation|down)'; }
+list_actions() { lab_log | grep -E 'event=(step|failover|remediation|down)'; }
 is_normal() {
     groups_are server01 Active && groups_are server02 Standby &&
         lab_baton status --json | jq -e 'all(.groups[].nodes[]; .status == "running" or .status == "stopped")'
 }
 lab_start_batond
 require "all groups run on server01" wait_for 120 is_normal
-actions=$(count_actions) began=$EPOCHREALTIME unanswered=0 sessions=0
+actions=$(list_actions) began=$EPOCHREALTIME unanswered=0 sessions=0
 
 lab_each saturate &
 load=$!
@@ -40,5 +40,5 @@ lab_cut server01 controller
 check "a cut between the controller and the active server fences nothing" not wait_for 20 grep off "$LAB_DIR/power"
 lab_reconnect
 check "all is normal again" wait_for 60 is_normal
-check "nothing was stopped, started, moved or reported down" still_prints "$actions" count_actions
+check "nothing was stopped, started, moved or reported down" still_prints "$actions" list_actions
 check "no server was fenced" not grep off "$LAB_DIR/power"
