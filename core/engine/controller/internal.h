@@ -212,7 +212,7 @@ struct outage_tracker {
     int64_t opened_ms;  /* when the outage was noticed */
     uint32_t boot;      /* hash of the node's boot ID before the failure */
     int64_t passed_ms[GROUP_PROBES_MAX]; /* the group forgets these when a silent node returns */
-    bool follows_stop; /* the service has not been up since an operator stopped it */
+    bool follows_stop;  /* the service has not been up since an operator stopped it */
     bool outlasts_stop; /* it still answers, although Baton has stopped it */
 };
 

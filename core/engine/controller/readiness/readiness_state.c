@@ -51,6 +51,11 @@ static void check_new_owner(struct controller *c)
     }
 }
 
+static bool has_results(const struct controller *c)
+{
+    return c->ready.checks != NULL && readiness_summary(c->ready.checks).asked > 0;
+}
+
 /* Many checks look at the running service, or compare a standby with the owner. */
 static void repeat_checks(struct controller *c)
 {
@@ -63,6 +68,7 @@ void readiness_state_handle_record(struct controller *c, const struct group_reco
     bool has_moved = record->kind == GROUP_REC_MOVE_END && record->outcome == (int)GROUP_OK;
     bool is_planned = record->move_kind == (int)GROUP_MOVE_FAILBACK ||
                       record->move_kind == (int)GROUP_MOVE_MANUAL;
+    bool takes_charge = record->kind == GROUP_REC_GRANT || record->kind == GROUP_REC_RESUME;
 
     if (has_moved && is_planned) {
         count_drill(c);
@@ -70,9 +76,7 @@ void readiness_state_handle_record(struct controller *c, const struct group_reco
     if (has_moved) {
         check_new_owner(c);
     }
-    if (c->ready.reported
-            ? has_moved || record->kind == GROUP_REC_GRANT || record->kind == GROUP_REC_RESUME
-            : has_moved && c->ready.checks != NULL && readiness_summary(c->ready.checks).asked > 0) {
+    if (has_moved ? has_results(c) : c->ready.reported && takes_charge) {
         repeat_checks(c);
     }
 }

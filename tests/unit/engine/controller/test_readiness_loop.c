@@ -351,6 +351,24 @@ TEST(move_suspends_the_checks_and_counts_as_a_drill)
         readiness_get_item(controller_readiness(controller), 5)->detail, "within the last hour");
 }
 
+TEST(a_move_in_the_first_round_repeats_the_checks_before_it)
+{
+    struct baton_error error;
+    int64_t moved_ms;
+
+    get_sim_resource(1, "fan")->up = false;
+    start_slow_checks(10 * 3600000);
+    advance_time(50000);
+    ck_assert_int_gt(get_summary().asked, 0);
+    ck_assert_int_lt(get_summary().asked, get_summary().count);
+    moved_ms = sim->now_ms;
+    ck_assert_int_eq(
+        controller_run_command(controller, GROUP_CMD_FAILOVER, 1, true, "test", "why", &error),
+        BATON_OK);
+    advance_time(600000);
+    ck_assert_int_gt(readiness_get_item(controller_readiness(controller), 0)->at_ms, moved_ms);
+}
+
 /* The service may leave that node again before the rotation gets there. */
 TEST(the_new_owner_is_recorded_as_tested_at_once)
 {
