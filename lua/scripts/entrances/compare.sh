@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2086  # follows readiness/processes.sh and source.sh; $seen is a list
+# shellcheck disable=SC2154  # follows readiness/processes.sh and source.sh
 # After the services $1 come the pairs "PATH TARGET" that list.sh has found on another server. Prints a word for each:
 #
 #   same       the path leads there too, or will once systemd has mounted it for the services
@@ -26,8 +26,7 @@ leads_to() { # PATH TARGET
 
 is_required() { # UNIT
     for service in $services; do
-        if read_service "$service" && systemctl show --value -p Requires -- $seen | tr -d '"' | sed 's/\\\\/\\/g' |
-            tr ' ' '\n' | grep -qxF -e "$1"; then
+        if show_members "$service" Requires | sed 's/"//g; s/\\\\/\\/g' | tr ' ' '\n' | grep -qxF -e "$1"; then
             return 0
         fi
     done

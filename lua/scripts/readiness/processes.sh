@@ -1,7 +1,10 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2086  # follows systemd/members.sh and linux/sockets.sh; $1 and $seen are lists
-# Defines list_processes for the script that follows.
+# Defines list_processes and show_members for the script that follows.
 export LC_ALL=C
+
+# show_members UNIT PROPERTY: prints the values of the unit and its members.
+show_members() { read_service "$1" && systemctl show --value -p "$2" -- $seen; }
 
 list_unit_processes() {
     [ -d /run/systemd/system ] && read_service "$1" || return 0
