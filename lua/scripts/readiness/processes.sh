@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2086  # follows systemd/members.sh and linux/sockets.sh; $1 and $seen are lists
+# shellcheck disable=SC2086,SC2154  # follows systemd/members.sh and linux/sockets.sh; $1 and $seen are lists
 # Defines list_processes and show_members for the script that follows.
 export LC_ALL=C
 
