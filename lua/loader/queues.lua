@@ -74,7 +74,8 @@ end
 -- Returns the name of the unit that has the socket, false if that is none of `units`, or nil if unknown. Waits.
 local function find_unit(units, node, inode, timeout)
     for _, r in ipairs(units) do
-        local result = node:exec { command = remote.shell(unit_scripts.READ_SERVICE .. HAS_SOCKET, r.unit, inode),
+        local script = shared_text.join(unit_scripts.READ_SERVICE, HAS_SOCKET)
+        local result = node:exec { command = remote.shell(script, r.unit, inode),
             query = r.sim_name .. ".stuck", timeout = timeout }
         if result.ok then
             return r.name

@@ -104,7 +104,7 @@ function dependents.make_check(resources)
     end
     local outputs = {} -- by node name; a node that does not answer keeps its last one
     local function run()
-        local script = "[ -d /run/systemd/system ] || exit 0\n" .. unit_scripts.READ_SERVICE .. FIND
+        local script = shared_text.join("[ -d /run/systemd/system ] || exit 0\n", unit_scripts.READ_SERVICE, FIND)
         local command = remote.shell(script, group.name, table.unpack(units))
         local failure
         for _, node in ipairs(group.nodes) do

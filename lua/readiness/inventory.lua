@@ -63,7 +63,8 @@ local function fetch_sums(spec, node, own_names, topic, buckets)
         result = require("powershell").run(node, { timeout = TIMEOUT }, spec.windows, table.unpack(spec.required))
     else
         result = node:exec { timeout = TIMEOUT, output_max = 1 << 20, confidential = true,
-            command = remote.shell(spec.script .. "\n" .. REPORT, own_names, topic or "", buckets or "") }
+            command = remote.shell(shared_text.join(spec.script, "\n", REPORT), own_names,
+                topic or "", buckets or "") }
     end
     if not result.ok or result.truncated then
         return nil, result

@@ -451,7 +451,8 @@ local function make_cgroup_check(spec)
                 end
 
                 local result = node:exec { timeout = 20,
-                    command = remote.shell(unit_scripts.READ_SERVICE .. ESCAPES, r.unit, has_own_port and "port" or "",
+                    command = remote.shell(shared_text.join(unit_scripts.READ_SERVICE, ESCAPES), r.unit,
+                        has_own_port and "port" or "",
                         table.concat(list_systemd_units(spec), " "), table.concat(required, " ")) }
                 if not result.ok then
                     return remote.to_unknown(result)

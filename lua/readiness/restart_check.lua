@@ -52,8 +52,8 @@ function restart_check.find_obstacle(_, units, node)
     end
     local test_unit = "baton-test-" .. group.name
     local result = node:exec { timeout = TIMEOUT, summary = "test the service's configuration",
-        command = remote.shell(unit_scripts.READ_SERVICE .. UNITS, table.concat(units, " "), test_unit, TEST_CONFIG,
-            TEST_TIMEOUT, format_temporary_directories()) }
+        command = remote.shell(shared_text.join(unit_scripts.READ_SERVICE, UNITS), table.concat(units, " "), test_unit,
+            TEST_CONFIG, TEST_TIMEOUT, format_temporary_directories()) }
     if result.ok then
         return nil
     end

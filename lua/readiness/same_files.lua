@@ -64,7 +64,8 @@ local function fetch_sums(self, pair, node, buckets, known)
     local reads = self.list:get_start_record().observations.seen.reads
     local result = node:exec { input = table.concat(reads, "\n") .. "\n", timeout = TIMEOUT, output_max = 1 << 20,
         confidential = true, summary = "compare the service's files",
-        command = remote.shell(self.variables .. FILES, pair.own_names, known and known.stamp or "", buckets) }
+        command = remote.shell(self.variables .. tostring(FILES), pair.own_names, known and known.stamp or "",
+            buckets) }
     local files = result.ok and not result.truncated and parse_sums(result.out)
     if not (files and files.stamp) then
         return nil, inventory.describe_failure(node, result)

@@ -45,7 +45,8 @@ local function make_command(script, services, ...)
     for _, r in ipairs(services) do
         table.insert(names, r.unit or r.port or "")
     end
-    return remote.shell(unit_scripts.READ_SERVICE .. PROCESSES .. "\n" .. script, table.concat(names, " "), ...)
+    local text = shared_text.join(unit_scripts.READ_SERVICE, PROCESSES, "\n", script)
+    return remote.shell(text, table.concat(names, " "), ...)
 end
 
 -- Waits.

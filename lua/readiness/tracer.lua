@@ -68,7 +68,7 @@ end
 function tracer.observe(subject, node, work)
     local name = "baton-drill-" .. group.name
     local started = node:exec { input = tostring(TRACE), timeout = 30,
-        command = remote.shell(unit_scripts.READ_SERVICE .. START,
+        command = remote.shell(shared_text.join(unit_scripts.READ_SERVICE, START),
         table.concat(subject.units, " "), name, group.share or "",
         table.concat(tables.list_field(subject.list, "directory"), "\n"), subject.harmless_reads,
         harmless_paths.WRITES) }

@@ -7,7 +7,7 @@ local unit_scripts = require "unit_scripts"
 
 local systemd = {}
 
-local SERVICE  = unit_scripts.READ_SERVICE
+local SERVICE  = tostring(unit_scripts.READ_SERVICE)
 local REPORT   = SERVICE .. script_file "systemd/report.sh" .. "\n"
 local PERMIT   = script_file "permit/common.sh" .. "\n"
 local JOURNAL  = script_file "systemd/journal.sh" .. "\n"

@@ -78,7 +78,7 @@ function eviction.make_stop(list, i, stop)
         end
         local sudo, command = split_sudo(request.command)
         local unit = is_unit and r.unit or ""
-        local script = unit_scripts.READ_SERVICE .. "\n" .. EVICT
+        local script = shared_text.join(unit_scripts.READ_SERVICE, "\n", EVICT)
         local wrapper = { "sh", "-c", script, "sh", format_paths(list, node), unit,
             format_listener_kill(list, list[i], node) }
         request = tables.merge({}, request)

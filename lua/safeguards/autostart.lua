@@ -57,7 +57,7 @@ local function make_command(r, resources, drop_in)
     end
     local own_drop_in = permit.guards(r) and drop_in or "none"
     local disks = table.concat(list_unguarded_disks(resources), "\n")
-    local script = unit_scripts.READ_SERVICE .. "\n" .. IS_ENABLED
+    local script = shared_text.join(unit_scripts.READ_SERVICE, "\n", IS_ENABLED)
     return remote.shell(script, r.unit, port, own_drop_in, disks, table.concat(guarded, " "))
 end
 

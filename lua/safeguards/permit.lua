@@ -191,7 +191,7 @@ local function install(list, node, change, stamp, timeout)
         shutdown.format_store_script(list, node, {
             rescue = rescue.format_script(list),
             units = units,
-            ["baton-node"] = "#!/bin/sh\n# Written by Baton.\n" .. REMOVE .. COMMAND,
+            ["baton-node"] = "#!/bin/sh\n# Written by Baton.\n" .. tostring(REMOVE) .. COMMAND,
         }),
         "units=" .. remote.quote(units),
         "required=" .. remote.quote(table.concat(list_required_units(list), " ")),
@@ -325,7 +325,7 @@ function permit.remove(list, node, is_owner, timeout)
             table.insert(units, r.unit)
         end
     end
-    local script = REMOVE .. [[
+    local script = tostring(REMOVE) .. [[
         group=$1 unit=$2 units=$3
         controls_systemd || exit 0
         $4 || revoke_permit "$group" || exit

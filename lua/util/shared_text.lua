@@ -1,7 +1,9 @@
 --- Keeps a long text, such as a script that is seldom sent, once for all groups of a daemon.
 ---
 --- Each group has its own Lua state, and so its own copy of every string. A SharedText becomes a string only when it is
---- used: by `..`, by `tostring`, or as an argument of remote.shell.
+--- used: by `join`, by `tostring`, or as an argument of remote.shell.
+---
+--- The operator `..` does not work on it, because the sandbox refuses `__concat`.
 
 local shared_text = {}
 
@@ -12,7 +14,6 @@ function shared_text.share(_text) return nil end
 
 ---@class SharedText
 ---@field read fun(): string
----@operator concat(any): string
 local Text = {}
 
 --- Returns the string of a SharedText, and any other value as it is.
@@ -27,8 +28,15 @@ end
 
 Text.__tostring = shared_text.get
 
-function Text.__concat(left, right)
-    return shared_text.get(left) .. shared_text.get(right)
+--- Returns the texts as one string.
+---@param ... string|SharedText
+---@return string
+function shared_text.join(...)
+    local texts = { ... }
+    for i, text in ipairs(texts) do
+        texts[i] = shared_text.get(text)
+    end
+    return table.concat(texts)
 end
 
 --- Call this while the policy is being loaded.

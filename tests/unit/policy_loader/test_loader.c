@@ -265,9 +265,9 @@ TEST(shared_code_keeps_its_texts_and_lines)
 
     write_file(
         "json.lua", /* in place of a module of the library */
-        "local new = require('shared_text').new\n"
+        "local new, join = require('shared_text').new, require('shared_text').join\n"
         "local a, b = new 'one', new 'two'\n"
-        "local _, why = pcall(function() error(a .. ' ' .. b .. ' ' .. tostring(new 'one')) end)\n"
+        "local _, why = pcall(function() error(join(a, ' ', b, ' ', new 'one')) end)\n"
         "error((why:gsub(':', '@')))\n",
         0644);
     for (int i = 0; i < 2; i++) {

@@ -337,9 +337,9 @@ static void copy_metatable(lua_State *L, int index)
 {
     static const char *const names[] = {
         "__index", "__newindex", "__call", "__tostring", "__name", "__pairs", "__metatable",
-        "__len",   "__concat",   "__eq",   "__lt",       "__le",   "__add",   "__sub",
-        "__mul",   "__mod",      "__pow",  "__div",      "__idiv", "__unm",   "__band",
-        "__bor",   "__bxor",     "__bnot", "__shl",      "__shr",  NULL,
+        "__len",   "__eq",       "__lt",   "__le",       "__add",  "__sub",   "__mul",
+        "__mod",   "__pow",      "__div",  "__idiv",     "__unm",  "__band",  "__bor",
+        "__bxor",  "__bnot",     "__shl",  "__shr",      NULL,
     };
 
     lua_createtable(L, 0, 4);
@@ -358,7 +358,8 @@ static void copy_metatable(lua_State *L, int index)
 
 static int base_setmetatable(lua_State *L)
 {
-    static const char *const refused[] = {"__gc", "__mode", "__close", NULL};
+    /* Debian 12's Lua writes to a freed stack if __concat makes the stack grow. */
+    static const char *const refused[] = {"__gc", "__mode", "__close", "__concat", NULL};
 
     luaL_checktype(L, 1, LUA_TTABLE);
     luaL_argexpected(L, lua_isnil(L, 2) || lua_istable(L, 2), 2, "nil or table");

@@ -69,7 +69,7 @@ static const struct {
     {"error object that throws",
      "error(setmetatable({}, { __tostring = function() error 'x' end }))",
      "with a table instead of a text"},
-    {"error object under error", "error(setmetatable({}, { __concat = error, __index = error }))",
+    {"error object under error", "error(setmetatable({}, { __index = error }))",
      "with a table instead of a text"},
     {"huge format", "return ('%99.99f'):format(1e308) .. ('%s'):rep(100000):format(1)", "no value"},
     {"huge error text", "error(('x'):rep(900000))", "xxxx"},

@@ -199,6 +199,7 @@ static const struct refusal refusals[] = {
     {"\nreturn probe.ftp {}", "test.lua:2:", "no probe.ftp; there are: address, alert, clock"},
     {"\nlocal x = probe.tcp(5)", "test.lua:2:", "probe.tcp must be given a table"},
     {"return setmetatable({}, { __gc = function() end })", "test.lua:1:", "__gc"},
+    {"return setmetatable({}, { __concat = error })", "test.lua:1:", "__concat"},
     {"return setmetatable({}, { __mode = 'k' })", "test.lua:1:", "__mode"},
     {"return ('%p'):format({})", "test.lua:1:", "%p"},
     {"return ('x'):rep(1 << 40)", "test.lua:1:", "longer than"},
