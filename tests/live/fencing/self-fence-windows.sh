@@ -44,6 +44,7 @@ kill -s STOP "$watcher"
 await "a watcher that hangs is replaced" has_new_watcher server01 "$watcher"
 await "the hung watcher is killed" not kill -0 "$watcher"
 await "server01 is armed again" is_armed server01
+await "the new watcher has noted its process" has_new_watcher server01 "$watcher"
 
 watcher=$(watcher_of server01)
 stop_batond

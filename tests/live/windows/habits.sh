@@ -48,7 +48,7 @@ host_name() {
     ok "batond keeps probing for many rounds" wait_for 180 is "return lab.server01.scripts > $scripts + 20" true
     ok "batond leaves the healthy server alone" changes_are ""
     # batond runs the same checks after its start. Two runs at once can need more CPU time than the timeouts allow.
-    ok "batond reports the binding" wait_for 120 has_event 'event=unready .*the web site is bound'
+    ok "batond reports the binding" wait_for 120 has_event 'event=unready .*matches none of the site.s bindings'
     while_no_part_begins preflight
     ok "preflight runs the web probe" found fail probes server01 "web: HTTP status 404"
     ok "preflight names the setting web_host" found fail iis server01 '<set name="web_host" value="mail.example.org"/>'

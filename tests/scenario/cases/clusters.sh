@@ -48,10 +48,10 @@ return scenario "the address goes where the proxy runs" {
 END
 cat >gateway.lua <<'END'
 return scenario "a link is down" {
-    at(30, bring_down("server02", "link:eth1")),
+    at(30, bring_down("server02", "link:eth2")),
     expect.degraded("server02", { by = 40 }),
-    at(60, bring_up("server02", "link:eth1")),
-    at(90, bring_down("server01", "link:eth1")),
+    at(60, bring_up("server02", "link:eth2")),
+    at(90, bring_down("server01", "link:eth2")),
     expect.serves("server02", { by = 105 }),
 }
 END
