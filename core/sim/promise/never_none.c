@@ -238,7 +238,7 @@ void never_none_check_second(struct promise *p)
 
         period_set(
             p, &n->second,
-            is_free && i != owner && n->instance.holds && n->reachable.holds && n->can.can_stop);
+            is_free && i != owner && n->can.has_exclusive && n->reachable.holds && n->can.can_stop);
         if (has_lasted(p, n->second, IDLE_MS)) {
             promise_break(
                 p, PROMISE_NEVER_TWO, "Baton leaves a second instance on %s", name_of(p, i));

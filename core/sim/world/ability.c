@@ -163,6 +163,8 @@ static void assess_state(const struct sim *sim, int node, int index, struct abil
                       r->status_is_blind;
 
     a->has_instance |= moves && !sim_is_resource_stopped(r);
+    a->has_exclusive |=
+        moves && !sim_is_resource_stopped(r) && model_is_resource_exclusive(sim, r->name);
     a->is_upgraded |= is_locked && !r->up && r->ending == SIM_ENDING_STOP;
     a->has_job |= a->is_upgraded || (r->job != SIM_JOB_NONE && r->job != SIM_JOB_LOOPING);
     a->runs_outside |= r->outside;

@@ -12,9 +12,10 @@ struct ability {
     bool lacks_gateway; /* it has its network, but no way to the gateway */
 
     /* The service as it is. */
-    bool has_instance; /* a resource that moves with the group is not stopped */
-    bool has_defect;   /* a resource is down or misbehaves, other than by somebody's work on it */
-    bool shows_defect; /* a status check would show a resource as down */
+    bool has_instance;  /* a resource that moves with the group is not stopped */
+    bool has_exclusive; /* such a resource must not run on two nodes */
+    bool has_defect;    /* a resource is down or misbehaves, other than by somebody's work on it */
+    bool shows_defect;  /* a status check would show a resource as down */
     bool is_worked_on; /* somebody restarts or upgrades a resource, and a status check shows that */
     bool is_stopping;  /* that restart has not stopped it yet */
     bool is_upgraded;  /* a resource was told to stop, and a package manager is at work */
