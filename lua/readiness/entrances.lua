@@ -26,7 +26,7 @@ local SKIPPED = harmless.COLD_WRITES
 
 ---@class Entrances
 ---@field words string[]  each path, followed by its target
----@field is_partial boolean  there may be more
+---@field is_partial boolean  some directories could not be read
 
 ---@class EntranceCheck
 ---@field list ResourceList
@@ -40,28 +40,31 @@ local SKIPPED = harmless.COLD_WRITES
 local function fetch_entrances(self, node)
     local command = self.make_command(LIST, group.share or "", table.concat(findings.list_storage(self.list), "\n"),
         SKIPPED, table.concat(findings.list_accepted(), "\n"))
-    local result = node:exec { command = command, timeout = 60, confidential = true,
+    local result = node:exec { command = command, timeout = 60, confidential = true, query = "links",
         summary = "list the links to the shared data" }
     if not (result.ok or result.code == PARTIAL) then
         return nil, ("can't list the links on %s: %s"):format(node.name, remote.format_error(result))
     end
-    local found = { words = {}, is_partial = not result.ok or result.truncated == true }
+    local found = { words = {}, is_partial = not result.ok }
     for path, target in result.out:gmatch "(/[^\t\n]*)\t([^\n]+)\n" do
         if #found.words == 2 * PATHS_MAX then
-            found.is_partial = true
-            break
+            return nil, ("%s has over %d links to the shared data: list their directory in accepted")
+                :format(node.name, PATHS_MAX)
         end
         table.move({ path, target }, 1, 2, #found.words + 1, found.words)
+    end
+    if result.truncated or not ("\n" .. result.out):find "\nsearched\n$" then
+        return nil, ("the list of the links on %s is incomplete"):format(node.name)
     end
     self.known[node] = found
     return found
 end
 
---- Returns the result of a check for a path that leads to shared data on `model`, but not on `node`. Waits.
+--- Returns the finding and the advice for a path that leads to shared data on `model`, but not on `node`. Waits.
 ---@param path string
 ---@param node Node
 ---@param model Node
----@return string, string, Advice
+---@return string, Advice
 local function describe_lack(path, node, model)
     local name, is_whole = file_text.name({ model.silent and node or model }, path)
     local advice = { "on %s, make %s the same link or mount as on %s", node.name, path, model.name }
@@ -69,7 +72,7 @@ local function describe_lack(path, node, model)
         advice = { "compare the output of findmnt, and of find %s -type l, on %s and %s",
             name:match "^a file in (.*)" or "/var", model.name, node.name }
     end
-    return "local", ("%s leads to the shared data on %s, but not on %s"):format(name, model.name, node.name),
+    return ("%s leads to the shared data on %s, but not on %s"):format(name, model.name, node.name),
         findings.extend_advice(advice, { is_whole and path or "/FULL/PATH" })
 end
 
@@ -105,16 +108,19 @@ local function compare(self, node, model)
             return nil, ("can't follow the links on %s: %s"):format(node.name, remote.format_error(result))
         end
     end
+    local absent
     for i, answer in ipairs(answers) do
         local path = found.words[2 * i - 1]
-        -- People make shortcuts in their homes.
-        if answer == "other" or answer == "missing" and not path:find "^/home/[^/]+/" then
-            return describe_lack(path, node, model)
+        if answer == "other" or answer == "missing" then
+            return "local", describe_lack(path, node, model)
         end
+        absent = absent or answer == "absent" and path
         is_partial = is_partial or answer == "unread"
     end
-    if is_partial then
-        return "skipped", ("Baton may not read all paths, or there are over %d links"):format(PATHS_MAX)
+    if absent then -- The node lacks the whole directory, so the link may belong to something else than the service.
+        return false, describe_lack(absent, node, model)
+    elseif is_partial then
+        return "skipped", "Baton's login may not read all directories"
     end
     return true, "as on " .. model.name
 end

@@ -10,8 +10,20 @@
 services=$1
 shift
 
+# Prints the name of an export's file server, and its addresses.
+list_host_names() {
+    host=${1#//} && host=${host%%/*} && host=${host%:} && host=${host#[[]} && host=${host%]}
+    printf '%s\n' "$host"
+    getent ahosts "$host" | cut -d ' ' -f 1
+}
+
 # The servers may spell the file server's name differently.
-is_same_export() { set -- "${1%/}/" "${2%/}/" && [ "${1#*[!/]/}" = "${2#*[!/]/}" ]; }
+is_same_export() {
+    set -- "${1%/}/" "${2%/}/"
+    [ "$1" != "$2" ] || return 0
+    [ "${1#*[!/]/}" = "${2#*[!/]/}" ] && list_host_names "$1" | grep -qxF -e "$(list_host_names "$2")"
+}
+
 is_export() { case $1 in //* | [!/]*:*) ;; *) false ;; esac; }
 
 # A disk is mounted on one server only, so a link to it is compared by its text.

@@ -7,7 +7,8 @@
 # - a mount of another file server, on which the services $1 have a file open. Its target is the export.
 #
 # The paths that match the expression $4, and those at or below the lines of $5, are left out. Follows no link, and
-# enters no file server. Exits with 3 if it may not read a directory, after printing what it has found.
+# enters no file server. Exits with 3 if it may not read a directory, after printing what it has found. The last line
+# is "searched".
 export SHARE="$2" SKIPPED="$4" ACCEPTED="$5" NETWORK=" $NETWORK_FILE_SYSTEMS "
 SHARE_SOURCE=''
 if [ -n "$SHARE" ]; then
@@ -30,6 +31,13 @@ search() { # DEPTH DIRECTORY…
         -o -type l ! -lname '*[[:cntrl:]]*' -printf 'link\t%p\t%h\t%l\n' -o -path /etc -printf 'searched\n' 2>&1
 }
 
+# People make shortcuts in their homes, so only those of the services' accounts are searched.
+list_homes() {
+    for service in $1; do
+        show_members "$service" User
+    done | grep . | sort -u | while read -r user; do getent passwd "$user"; done | cut -d : -f 6 | grep '^/home/.'
+} 2>/dev/null
+
 list_open_paths() {
     for pid in $pids; do
         printf '%s\n' "/proc/$pid/fd" "/proc/$pid/cwd"
@@ -41,14 +49,15 @@ list_open_paths() {
     list_open_paths
     search 5 /var
     search 4 /etc /srv /opt /data /usr/local
-    search 1 /
-    search 3 /home
+    (SKIPPED='^$' && search 2 /var/cache) # Debian's BIND has its zones here.
+    search 1 / /home
+    list_homes "$1" | while IFS= read -r home; do search 4 "$home"; done
 } | awk -F '\t' '
 function is_in(path, lines, tops, i) {
     for (i = split(lines, tops, "\n"); i > 0; i--) if (tops[i] != "" && index(path "/", tops[i] "/") == 1) return 1
     return 0
 }
-function has_parent_in(set, path) {
+function find_parent_in(set, path) {
     while (path != "" && !(path in set)) sub(/\/[^\/]*$/, "", path)
     return path
 }
@@ -64,12 +73,13 @@ function simplify(path, names, kept, count, depth, i) {
 function report(path, target) {
     if (path in shared) return
     shared[path]
-    if (path !~ ENVIRON["SKIPPED"] && !is_in(path, ENVIRON["STORAGE"] "\n" ENVIRON["ACCEPTED"])) print path "\t" target
+    if (path ~ ENVIRON["SKIPPED"] && path !~ /^\/var\/cache\//) return
+    if (!is_in(path, ENVIRON["STORAGE"] "\n" ENVIRON["ACCEPTED"])) print path "\t" target
 }
 BEGIN { for (i = split(ENVIRON["STORAGE"], tops, "\n"); i > 0; i--) shared[simplify(tops[i])] }
 $1 == "searched" { has_searched = 1; next }
 $1 == "link" { link[++count] = $2; target[count] = simplify($4 ~ /^\// ? $4 : $3 "/" $4); next }
-$1 == "open" { if ((top = has_parent_in(exports, $2)) != "") report(top, exports[top]); next }
+$1 == "open" { if ((top = find_parent_in(exports, $2)) != "") report(top, exports[top]); next }
 /^[0-9]+\t/ {
     source = $6; sub(/\/$/, "", source); source = source simplify($4)
     # A person, a container runtime or the start of a chroot has made these.
@@ -86,9 +96,9 @@ is_in(path, ENVIRON["CLOSED"]) { next }
 { error = $0; sub(/.*: /, "", error) }
 END {
     for (round = 1; round <= 4; round++) {
-        for (i = 1; i <= count; i++) if (has_parent_in(shared, target[i]) != "") report(link[i], target[i])
+        for (i = 1; i <= count; i++) if (find_parent_in(shared, target[i]) != "") report(link[i], target[i])
     }
-    if (error == "" && has_searched) exit is_partial ? 3 : 0
+    if (error == "" && has_searched) { print "searched"; exit is_partial ? 3 : 0 }
     print "the search has failed: " (error == "" ? "it has not seen /etc" : error) | "cat >&2"
     exit 1
 }'

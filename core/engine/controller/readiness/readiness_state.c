@@ -68,7 +68,7 @@ void readiness_state_handle_record(struct controller *c, const struct group_reco
     bool has_moved = record->kind == GROUP_REC_MOVE_END && record->outcome == (int)GROUP_OK;
     bool is_planned = record->move_kind == (int)GROUP_MOVE_FAILBACK ||
                       record->move_kind == (int)GROUP_MOVE_MANUAL;
-    bool takes_charge = record->kind == GROUP_REC_GRANT || record->kind == GROUP_REC_RESUME;
+    bool is_grant_or_resume = record->kind == GROUP_REC_GRANT || record->kind == GROUP_REC_RESUME;
 
     if (has_moved && is_planned) {
         count_drill(c);
@@ -76,7 +76,7 @@ void readiness_state_handle_record(struct controller *c, const struct group_reco
     if (has_moved) {
         check_new_owner(c);
     }
-    if (has_moved ? has_results(c) : c->ready.reported && takes_charge) {
+    if (has_moved ? has_results(c) : c->ready.reported && is_grant_or_resume) {
         repeat_checks(c);
     }
 }

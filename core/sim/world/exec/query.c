@@ -179,6 +179,8 @@ static bool query_facts(
         fingerprint_build_output(sim, event);
     } else if (strcmp(action, "local_files") == 0) {
         list_local_files(sim, event);
+    } else if (strcmp(action, "links") == 0) { /* as in entrances/list.sh */
+        memory_replace_string(&event->payload->out, "searched\n");
     } else if (strcmp(action, "sessions") == 0) {
         sessions_build_output(sim, event);
     } else if (strncmp(action, "mail.", 5) == 0) {
