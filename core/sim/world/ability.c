@@ -152,6 +152,20 @@ static bool seems_to_run(const struct sim *sim, const struct sim_resource *r)
     return hides_its_end || (has_restarted && !ports_has_port(sim, r->name));
 }
 
+static bool was_ever_shown(const struct sim *sim, const char *name)
+{
+    for (int node = 0; node < sim->n_nodes; node++) {
+        for (int i = 0; i < sim->node[node].n_resources; i++) {
+            const struct sim_resource *r = &sim->node[node].resource[i];
+
+            if (r->was_shown && strcmp(r->name, name) == 0) {
+                return true;
+            }
+        }
+    }
+    return sim_is_address_resource(name);
+}
+
 static void assess_state(const struct sim *sim, int node, int index, struct ability *a)
 {
     const struct sim_resource *r = &sim->node[node].resource[index];
@@ -165,6 +179,8 @@ static void assess_state(const struct sim *sim, int node, int index, struct abil
     a->has_instance |= moves && !sim_is_resource_stopped(r);
     a->has_exclusive |=
         moves && !sim_is_resource_stopped(r) && model_is_resource_exclusive(sim, r->name);
+    a->hides_start |= moves && r->was_started && model_is_resource_exclusive(sim, r->name) &&
+                      !was_ever_shown(sim, r->name);
     a->is_upgraded |= is_locked && !r->up && r->ending == SIM_ENDING_STOP;
     a->has_job |= a->is_upgraded || (r->job != SIM_JOB_NONE && r->job != SIM_JOB_LOOPING);
     a->runs_outside |= r->outside;

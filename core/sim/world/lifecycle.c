@@ -81,6 +81,7 @@ bool lifecycle_start_resource(struct sim *sim, int node, struct sim_resource *re
         wait_ms = resource->job_ms - sim->now_ms;
     }
     resource->crashed = false;
+    resource->was_started = true;
     if (wait_ms > 0) {
         begin_job(sim, resource, SIM_JOB_QUEUED, wait_ms);
     } else {

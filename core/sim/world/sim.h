@@ -317,6 +317,8 @@ struct sim_resource {
     int64_t start_ms, stop_ms, queue_ms, warm_up_ms;
     int64_t warm_ms; /* when the present warm-up ends; 0: there is none */
     bool survives_stop, survives_kill, loops, status_hangs, status_is_blind, uninstalled;
+    bool was_started; /* a start command has succeeded here */
+    bool was_shown;   /* a status check here has shown that it runs or has failed */
 };
 /* True if the resource has neither a process nor a job. */
 bool sim_is_resource_stopped(const struct sim_resource *resource);

@@ -61,6 +61,16 @@ static enum sim_script strip_kind(char *item)
     return report_find_script(bar + 1);
 }
 
+/* Without a service manager, a job or a crash is only what Baton's script knows of its own start.
+ */
+static bool shows_resource(const struct sim_resource *resource, const char *line)
+{
+    if (strstr(line, " job") != NULL || strstr(line, " crashed") != NULL) {
+        return report_shows_jobs(resource);
+    }
+    return strncmp(line, "stopped", strlen("stopped")) != 0 && !resource->status_hangs;
+}
+
 static void format_line(struct sim *sim, struct event *event, char *item, char *text, size_t size)
 {
     struct sim_node *at = &sim->node[event->node];
@@ -98,6 +108,7 @@ static void format_line(struct sim *sim, struct event *event, char *item, char *
             model_end_resource(sim, event->node, resource, SIM_ENDING_CRASH);
         }
         report_append(&(struct text_buffer){text, size, 0}, sim, event->node, resource);
+        resource->was_shown |= shows_resource(resource, text);
         /* Only a port check reveals a service that runs outside its systemd unit. */
         seen = resource->outside ? NULL : resource;
     }

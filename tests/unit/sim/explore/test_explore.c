@@ -414,8 +414,11 @@ TEST_EACH(pruning_hides_nothing, is_exhaustive())
 /* Formats the result of the exploration, without the elapsed time. */
 static void format_result(char *text, size_t size)
 {
+    /* When one worker finds a failure, the others have run ahead. */
+    int64_t runs = result.failure.scenario == NULL ? result.done.runs : 0;
+
     snprintf(
-        text, size, "%lld %lld %lld %lld %lld %d\n%s\n%s", (long long)result.done.runs,
+        text, size, "%lld %lld %lld %lld %lld %d\n%s\n%s", (long long)runs,
         (long long)result.done.states, (long long)result.done.pruned, (long long)result.points,
         (long long)result.waits, result.failure.faults, result.failure.text,
         result.failure.scenario != NULL ? result.failure.scenario : "");
