@@ -333,15 +333,18 @@ end
 ---@param node Node
 ---@param i integer  the service's index in `list.judged`
 ---@param name string  the probe's name
+---@param restarted? number  when Baton has last restarted that service there
 ---@return string?
-function futility.explain_service_restart(list, node, i, name)
+function futility.explain_service_restart(list, node, i, name, restarted)
     local function fails_alike(observed, other)
         local is_answer = observed.value >= futility.REFUSAL or observed.latency < futility.HANG
         local runs = other.running ~= nil and list:get_state(other, i) == "running"
         return runs and observed.last == "failed" and is_answer
     end
-    -- The common cause may have ended, and left this service broken. So the active node is restarted now and then.
-    local is_overdue = node.owns_group and node[name].failed and node[name].since_for >= RECOVERY
+    -- The common cause may have ended, perhaps on one node only, and left this service broken. So it is restarted now
+    -- and then. The attempts of its repair limit that on the active node.
+    local is_overdue = node[name].failed and node[name].since_for >= RECOVERY
+        and (node.owns_group or not restarted or now() - restarted >= list.settings.restarts_within)
     local failed, conflict = futility.drop_conflict_failures(list, node, { name })
     if #failed == 0 then
         return conflict
