@@ -9,11 +9,12 @@
 resolve_paths() { grep . | while IFS= read -r path; do printf '%s\n' "$path" && readlink -f "$path"; done; }
 
 # Prints "LINK PATH" for each file that $pids have open for writing, with its link in /proc. Stdout and stderr are logs.
+# find reads a link's mode and its path one after the other, and a descriptor may be reused between. So it looks twice.
 list_open_files() {
-    for pid in $pids; do
+    for pid in $(printf '%s\n' "$pids" | sort -u); do
         printf '%s\n' "/proc/$pid/fd"
-    done | xargs -r sh -c 'find "$@" -lname "/*" -perm -u+w ! -name "[012]" -printf "%p %l\0"' sh |
-        tr '\0\n' '\n?' | grep -v ' (deleted)$' | sort -u -k 2
+    done | xargs -r sh -c 'find "$@" "$@" -lname "/*" -perm -u+w ! -name "[012]" -printf "%p %l\0"' sh |
+        tr '\0\n' '\n?' | grep -v ' (deleted)$' | sort | uniq -d | sort -u -k 2
 } 2>/dev/null
 
 # Prints "LINK:MOUNT_ID PATH/" for each working directory of $pids in /var/spool. A mail server such as Exim works in its
