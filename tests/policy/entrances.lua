@@ -14,7 +14,8 @@ local function make_check()
         return state[script] or { out = "false /var/lib/db" } -- The path is public.
     end }
     local active, standby = host.node("server01", { owns_group = true }), host.node "server02"
-    local list = { get_start_record = function() return { observations = { seen = { check_findings = state.findings } } } end }
+    local record = { observations = { seen = { check_findings = state.findings } } }
+    local list = { get_start_record = function() return record end }
     local check = host.require "entrances".make_check(list, function() return state.active or active end,
         function(script) return { tostring(script):find "SHARE_SOURCE" and "list" or "compare" } end)
     return check.run, active, standby, state
@@ -22,15 +23,16 @@ end
 
 test("only a path that the standby has, or could have, bars a move", function()
     local run, _, standby, state = make_check()
-    for answer, result in pairs { same = true, other = "local", missing = "local", absent = false, unread = "skipped" } do
+    local results = { same = true, other = "local", missing = "local", absent = false, unread = "skipped" }
+    for answer, result in pairs(results) do
         state.compare = { out = answer .. "\n" }
         equal((run(standby)), result)
     end
 end)
 
 test("an answer that is empty, cut off, too long or late does not pass", function()
-    for _, answer in ipairs { { out = "" }, { out = LINK }, { out = "searched\n", truncated = true }, { unknown = true },
-        { out = LINK:rep(501) .. "searched\n" } } do
+    for _, answer in ipairs { { out = "" }, { out = LINK }, { out = "searched\n", truncated = true },
+        { unknown = true }, { out = LINK:rep(501) .. "searched\n" } } do
         local run, _, standby, state = make_check()
         state.list = answer
         equal((run(standby)), nil)
