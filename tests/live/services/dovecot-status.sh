@@ -50,8 +50,9 @@ expect_status 3 "another user: another program has the PID" "${nobody[@]}"
 # A real master, whose pid file is lost.
 if command -v dovecot >/dev/null; then
     rm "$work"/bin/* "$work/run/master.pid"
+    [[ $(dovecot --version) = 2.3* ]] || printf 'dovecot_%s_version = 2.4.0\n' config storage >"$work/dovecot.conf"
     printf '%s\n' "base_dir = $work/run" "state_dir = $work/state" "log_path = $work/log" 'protocols =' 'ssl = no' \
-        >"$work/dovecot.conf"
+        >>"$work/dovecot.conf"
     for verb in stop kill; do
         dovecot -F -c "$work/dovecot.conf" &
         master=$!
