@@ -24,6 +24,7 @@ lab_on server02 sh -ec 'systemctl --quiet enable records; mount --bind -o ro /et
     mount --bind -o ro /usr/local /usr/local'
 lab_guard "${LAB_QUICK[@]}"
 require "Baton knows what starts at boot" wait_for 70 not status_has "not known yet whether a resource starts"
+require "... and that its drop-in holds the unit on server01" wait_for 70 status_has "nothing starts at boot"
 
 lab_cut server01
 require "server02 takes over" wait_for 60 lab_is_active server02
