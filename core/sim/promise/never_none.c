@@ -113,7 +113,8 @@ static int64_t find_start_ms(const struct promise *p)
 {
     const struct promise_node *owner = &p->node[p->status.owner];
 
-    return owner->job.holds ? owner->job.since_ms : owner->can.up_ms;
+    return owner->job.holds ? sim_max_ms(owner->job.since_ms, owner->can.restart_began_ms)
+                            : owner->can.up_ms;
 }
 
 /* The condition table waits for somebody's job or upgrade, and for the probes after a start. A new

@@ -138,6 +138,7 @@ static void restart_by_hand(struct sim *sim, int node, struct sim_resource *reso
     model_set_resource_state(sim, node, resource, false);
     begin_job(sim, resource, SIM_JOB_STARTING, job_ms + ms);
     resource->restarted_ms = sim->now_ms + job_ms;
+    resource->restart_began_ms = sim->now_ms;
     resource->auto_restart = true;
     resource->manual = manual;
     resource->version = version;

@@ -310,7 +310,8 @@ struct sim_resource {
     bool was_up;          /* the resource ran on the node's old machine, before SIM_REPLACE */
     uint8_t copy;         /* state flags of a replicated disk; see replica.c */
     int64_t restarted_ms; /* when a person's restart makes the unit active; 0: no such restart */
-    int invocation;       /* differs between any two starts */
+    int64_t restart_began_ms; /* when a person has last restarted it */
+    int invocation;           /* differs between any two starts */
     enum sim_ending ending;
     enum sim_script script; /* as the last status check has named it */
     /* Injected life cycle faults: */
