@@ -384,7 +384,7 @@ void no_harm_check_step(struct promise *p, const struct promise_step *step)
     if (step->kind == GROUP_STEP_FENCE) {
         check_fence(p, step->node, is_ordered);
         check_reason(p, step);
-    } else if (!is_ordered && !p->stopped.holds && !is_requested && !is_planned(move)) {
+    } else if (!is_ordered && !is_requested && !is_planned(move)) {
         check_reason(p, step);
         check_retry(p, step);
         overload_check_step(p, step);

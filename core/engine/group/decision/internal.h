@@ -64,5 +64,5 @@ enum baton_err wanted_start(
 enum baton_err wanted_restart(struct group *g, const char *why, struct baton_error *error);
 /* Takes a stopped group from its owner, once that node is confirmed stopped. */
 void wanted_release_stopped(struct group *g, struct group_effects *fx);
-/* Call after the status of a node that was clear. A rescue there is later than the stop. */
+/* Call when a status shows an instance that a person has started after the stop was ordered. */
 void wanted_yield_to_rescue(struct group *g, struct group_effects *fx);

@@ -95,7 +95,7 @@ void wanted_release_stopped(struct group *g, struct group_effects *fx)
 
 void wanted_yield_to_rescue(struct group *g, struct group_effects *fx)
 {
-    if (g->wanted == GROUP_WANT_STOPPED && serving_is_rescued(g)) {
+    if (g->wanted == GROUP_WANT_STOPPED) {
         set_wanted(
             g, fx, GROUP_WANT_RUNNING,
             "the stopped service was rescued while Baton was away, so Baton guards it again");

@@ -142,11 +142,18 @@ static void report_hook(
 static void handle_status(struct group *g, struct group_effects *fx, const struct group_event *ev)
 {
     int node = ev->u.status.node;
+    const struct group_node_status *status = &g->node[node].status;
     bool was_clear = group_node_is_clear(&g->node[node]);
+    uint32_t boot = status->known_boot;
 
     belief_apply_status(
         g, fx, node, ev->u.status.status, ev->u.status.began_ms, ev->u.status.detail);
-    if (was_clear && g->node[node].status.running == GROUP_YES) {
+
+    /* No resource starts at boot, so a person has started what the owner runs after one. */
+    bool owner_is_rescued =
+        node == g->owner && boot != 0 && status->known_boot != boot && status->whole;
+
+    if (owner_is_rescued || (was_clear && status->running == GROUP_YES && serving_is_rescued(g))) {
         wanted_yield_to_rescue(g, fx);
     }
 }
