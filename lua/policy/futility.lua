@@ -10,6 +10,7 @@ local tables         = require "tables"
 local futility = {}
 
 local RECOVERY = 120 -- seconds that a service gets to recover after an outage
+local WORKED = 60 -- seconds from a service's start; if a probe fails later, the service has worked
 local NO_STORAGE = 452 -- the value of an SMTP probe if the server's disk is full; RFC 5321, 4.2.2
 
 -- Upper bound in seconds for a probe to connect. Without it, repeated brief address conflicts could invalidate every
@@ -328,23 +329,29 @@ function futility.explain_restart(list, node)
         or nil
 end
 
+-- A service that has started without its backend may need a restart after the backend's return. One that has worked
+-- before recovers by itself, and a restart would put it into that state.
+local function is_standby_overdue(list, node, i, name)
+    local start = (list.cache[node].starts or {})[i]
+    local has_worked = not start or now() - node[name].since_for - start.at > WORKED
+    return not has_worked and now() - start.at >= list.settings.restarts_within
+end
+
 --- Explains why a restart of a required service would not cure the failure of its probe.
 ---@param list ResourceList
 ---@param node Node
 ---@param i integer  the service's index in `list.judged`
 ---@param name string  the probe's name
----@param restarted? number  when Baton has last restarted that service there
 ---@return string?
-function futility.explain_service_restart(list, node, i, name, restarted)
+function futility.explain_service_restart(list, node, i, name)
     local function fails_alike(observed, other)
         local is_answer = observed.value >= futility.REFUSAL or observed.latency < futility.HANG
         local runs = other.running ~= nil and list:get_state(other, i) == "running"
         return runs and observed.last == "failed" and is_answer
     end
-    -- The common cause may have ended, perhaps on one node only, and left this service broken. So it is restarted now
-    -- and then. The attempts of its repair limit that on the active node.
+    -- The common cause may have ended, and left this service broken. So it is restarted now and then.
     local is_overdue = node[name].failed and node[name].since_for >= RECOVERY
-        and (node.owns_group or not restarted or now() - restarted >= list.settings.restarts_within)
+        and (node.owns_group or is_standby_overdue(list, node, i, name))
     local failed, conflict = futility.drop_conflict_failures(list, node, { name })
     if #failed == 0 then
         return conflict

@@ -277,6 +277,17 @@ local function track_sightings(list, node, statuses, report)
     report.unseen_resource = proof:find_unseen(node)
 end
 
+local function track_starts(list, node, statuses)
+    local starts = list.cache[node].starts or {}
+    list.cache[node].starts = starts
+    for i = #list + 1, #list.judged do
+        local started = statuses[i].started
+        if started and not (starts[i] and starts[i].started == started) then
+            starts[i] = { started = started, at = now() }
+        end
+    end
+end
+
 -- Turns the result of a status checker into a NodeStatus. Waits.
 local function build_report(list, node, statuses, old, periodic, began)
     local record = list:get_start_record()
@@ -296,6 +307,7 @@ local function build_report(list, node, statuses, old, periodic, began)
     end
     report.listener = resource_ports.apply(list, node, report, old)
     track_sightings(list, node, statuses, report)
+    track_starts(list, node, statuses)
     find_new_addresses(list, node, report)
     mark_added(list, node, report)
     count_running(list, report)

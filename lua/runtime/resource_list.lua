@@ -26,6 +26,7 @@ local SERVICE_RESTART = 30 -- seconds for the restart of a required service, wit
 ---@field fetched_at? number   when the cached response was requested
 ---@field node_line_at? number a group of only addresses: when to request the node's own status line again
 ---@field shuts_down? boolean  that line has shown a shutdown, and is requested each time
+---@field starts? table<integer, { started: number, at: number }>  by resource: its last start, and when that was seen
 
 --- The fields of a probe that the library reads.
 ---@class Probe

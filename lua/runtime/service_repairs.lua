@@ -24,8 +24,6 @@ local function find_failing_probe(list, i, node)
     return tables.find(list.judged[i].probe_names, function(name) return node[name].last == "failed" end)
 end
 
-local restarted = {} -- by node and resource name: when Baton has last restarted the service
-
 -- A hung service may not react to its stop either. Its kill and start must still fit into the restart's deadline.
 local function restart_service(list, i, node)
     local r = list.judged[i].original
@@ -34,7 +32,6 @@ local function restart_service(list, i, node)
     if failing and node[failing].latency >= futility.HANG then
         stopped = tables.fill({ stop_timeout = r.stop_timeout or list.judged[i].restart_deadline / 3 }, r)
     end
-    restarted[node.name .. " " .. r.name] = now()
     local done, why = resource.stop(stopped, node)
     if done == false then
         done, why = resource.kill(r, node)
@@ -51,8 +48,7 @@ local function explain_failed_probe(list, node, i)
     if not name then
         return nil
     end
-    local obstacle = futility.explain_service_restart(list, node, i, name,
-        restarted[node.name .. " " .. list.judged[i].original.name])
+    local obstacle = futility.explain_service_restart(list, node, i, name)
     if obstacle then
         return nil, obstacle
     end
