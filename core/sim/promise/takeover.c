@@ -114,7 +114,7 @@ static bool can_serve(const struct promise *p, int node)
     for (int i = 0; i < p->sim->n_nodes; i++) {
         const struct promise_node *n = &p->node[i];
         /* A status check that has never shown a resource proves no stop; see baton-rules(7). */
-        bool needs_person = n->can.hides_start && n->reachable.holds;
+        bool needs_person = i == p->status.owner && n->can.hides_start && n->reachable.holds;
 
         if (i != node && (needs_person || (!n->is_clear && !n->can.can_stop && !can_fence(p, i)))) {
             return false;

@@ -192,7 +192,9 @@ static void assess_state(const struct sim *sim, int node, int index, struct abil
     a->is_worked_on |= is_excused;
     a->is_stopping |= is_excused && sim->now_ms < r->restarted_ms - r->start_ms;
     a->restarted_ms = sim_max_ms(a->restarted_ms, r->restarted_ms);
-    a->restart_began_ms = sim_max_ms(a->restart_began_ms, r->restart_began_ms);
+    if (r->job != SIM_JOB_NONE) {
+        a->restart_began_ms = sim_max_ms(a->restart_began_ms, r->restart_began_ms);
+    }
     a->has_services &= moves || (r->up && !misbehaves);
     if (!is_service) {
         return;

@@ -26,7 +26,7 @@ struct ability {
     bool hangs;        /* a service accepts connections, and does not respond */
     int failed;        /* index of the first service that is down or responds with errors; or -1 */
     int64_t restarted_ms;     /* when the service manager ends the job of a restart by hand, or 0 */
-    int64_t restart_began_ms; /* when the latest of those restarts has begun */
+    int64_t restart_began_ms; /* when the latest unfinished one has begun */
     int64_t up_ms;            /* when a service has last come up */
 
     /* What Baton could achieve there, also over a link that is only a little bad. */
