@@ -108,17 +108,17 @@ local function compare(self, node, model)
             return nil, ("can't follow the links on %s: %s"):format(node.name, remote.format_error(result))
         end
     end
-    local absent
+    local doubtful
     for i, answer in ipairs(answers) do
         local path = found.words[2 * i - 1]
         if answer == "other" or answer == "missing" then
             return "local", describe_lack(path, node, model)
         end
-        absent = absent or answer == "absent" and path
+        doubtful = doubtful or (answer == "absent" or answer == "alike") and path
         is_partial = is_partial or answer == "unread"
     end
-    if absent then -- The node lacks the whole directory, so the link may belong to something else than the service.
-        return false, describe_lack(absent, node, model)
+    if doubtful then -- The link may belong to another program, or the file server may have two names.
+        return false, describe_lack(doubtful, node, model)
     elseif is_partial then
         return "skipped", "Baton's login may not read all directories"
     end

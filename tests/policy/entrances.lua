@@ -23,7 +23,8 @@ end
 
 test("only a path that the standby has, or could have, bars a move", function()
     local run, _, standby, state = make_check()
-    local results = { same = true, other = "local", missing = "local", absent = false, unread = "skipped" }
+    local results = { same = true, other = "local", missing = "local", absent = false, alike = false,
+        unread = "skipped" }
     for answer, result in pairs(results) do
         state.compare = { out = answer .. "\n" }
         equal((run(standby)), result)

@@ -3,6 +3,7 @@
 # After the services $1 come the pairs "PATH TARGET" that list.sh has found on another server. Prints a word for each:
 #
 #   same       the path leads there too, or will once systemd has mounted it for the services
+#   alike      it is a mount of such an export, but the file server may be another one
 #   other      it leads elsewhere
 #   missing    its directory has no such name
 #   absent     that directory is missing too
@@ -17,11 +18,12 @@ list_host_names() {
     getent ahosts "$host" | cut -d ' ' -f 1
 }
 
-# The servers may spell the file server's name differently.
+# The servers may spell the file server's name differently. Sets $is_alike if only those names are not known to be equal.
 is_same_export() {
     set -- "${1%/}/" "${2%/}/"
     [ "$1" != "$2" ] || return 0
-    [ "${1#*[!/]/}" = "${2#*[!/]/}" ] && list_host_names "$1" | grep -qxF -e "$(list_host_names "$2")"
+    [ "${1#*[!/]/}" = "${2#*[!/]/}" ] || return
+    list_host_names "$1" | grep -qxF -e "$(list_host_names "$2")" || { is_alike=1 && false; }
 }
 
 is_export() { case $1 in //* | [!/]*:*) ;; *) false ;; esac; }
@@ -73,8 +75,11 @@ classify() { # PATH TARGET
 
 list_mounts >/dev/null || exit
 while [ $# -gt 0 ]; do
+    is_alike=''
     if { leads_to "$1" "$2" || will_lead_to "$1" "$2"; } >/dev/null 2>&1; then
         echo same
+    elif [ -n "$is_alike" ]; then
+        echo alike
     else
         classify "$1" "$2"
     fi

@@ -27,7 +27,7 @@ export STORAGE SHARE_SOURCE CLOSED
 search() { # DEPTH DIRECTORY…
     depth=$1
     shift
-    find "$@" -maxdepth "$depth" -regextype posix-extended -regex "$closed_pattern|($SKIPPED).*|.*[[:cntrl:]].*" -prune \
+    find "$@" -maxdepth "$depth" -regextype posix-extended -regex "($closed_pattern)(/.*)?|($SKIPPED).*|.*[[:cntrl:]].*" -prune \
         -o -type l ! -lname '*[[:cntrl:]]*' -printf 'link\t%p\t%h\t%l\n' -o -path /etc -printf 'searched\n' 2>&1
 }
 
@@ -48,8 +48,9 @@ list_open_paths() {
     printf '%s\n' "$mounts"
     list_open_paths
     search 5 /var
-    search 4 /etc /srv /opt /data /usr/local
-    (SKIPPED='^$' && search 2 /var/cache) # Debian's BIND has its zones here.
+    # shellcheck disable=SC2046  # a list
+    search 4 /etc $(realpath -m /srv /opt /data /usr/local)
+    (SKIPPED='^$' && search 1 /var/cache/bind) # Debian's BIND has its zones here.
     search 1 / /home
     list_homes "$1" | while IFS= read -r home; do search 4 "$home"; done
 } | awk -F '\t' '
@@ -73,7 +74,7 @@ function simplify(path, names, kept, count, depth, i) {
 function report(path, target) {
     if (path in shared) return
     shared[path]
-    if (path ~ ENVIRON["SKIPPED"] && path !~ /^\/var\/cache\//) return
+    if (path ~ ENVIRON["SKIPPED"] && !is_in(path, "/var/cache/bind")) return
     if (!is_in(path, ENVIRON["STORAGE"] "\n" ENVIRON["ACCEPTED"])) print path "\t" target
 }
 BEGIN { for (i = split(ENVIRON["STORAGE"], tops, "\n"); i > 0; i--) shared[simplify(tops[i])] }
@@ -83,7 +84,7 @@ $1 == "open" { if ((top = find_parent_in(exports, $2)) != "") report(top, export
 /^[0-9]+\t/ {
     source = $6; sub(/\/$/, "", source); source = source simplify($4)
     # A person, a container runtime or the start of a chroot has made these.
-    if ($5 ~ /^\/(mnt|media)(\/|$)|\/(chroot|docker|containerd|containers|kubelet)\/|\/_data$/ ||
+    if ($5 ~ /^\/(mnt|media)(\/|$)|^\/home\/[^\/]+\/|\/(chroot|docker|containerd|containers|kubelet)\/|\/_data$/ ||
         !is_in(source, ENVIRON["SHARE_SOURCE"])) {
         if (index(ENVIRON["NETWORK"], " " $3 " ") && $5 != "/") exports[$5] = source
     } else report($5, ENVIRON["SHARE"] substr(source, length(ENVIRON["SHARE_SOURCE"]) + 1))
