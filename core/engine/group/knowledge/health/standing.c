@@ -423,7 +423,8 @@ static bool passes_on_owner(const struct group *g, int node)
     }
     const struct group_health *h = &g->node[g->owner].health.probe[probe];
 
-    return h->last == GROUP_OK && h->status != GROUP_FAIL;
+    /* A witness may only have connected, before the controller has its own answer. */
+    return h->last == GROUP_OK && (h->warning ? h->status == GROUP_OK : h->status != GROUP_FAIL);
 }
 
 /* Notices that the owner's last start or repair, which ended well, has not cured the service. */
