@@ -90,7 +90,8 @@ static bool is_cut_off(const struct promise *p, const struct promise_step *step)
     if (has_occurred(n->flaky, p->status.move.began_ms - STALE_MS)) {
         return true;
     }
-    if (has_occurred(n->rejects, now_ms - ANSWER_MS) && !has_probe(p, GROUP_ROLE_NONE, true)) {
+    if (has_occurred(n->rejects, now_ms - ANSWER_MS) &&
+        (!has_probe(p, GROUP_ROLE_NONE, true) || sim_is_service_full(p->sim, step->node))) {
         return true;
     }
     if (step->kind == GROUP_STEP_FENCE && !n->reachable.holds && n->was_incomplete) {
