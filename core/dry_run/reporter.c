@@ -83,6 +83,11 @@ static void add_record(
     topic_add_record(&r->topics, controller, r->recent, record);
 }
 
+static void note_outage(void *state, const struct controller *controller, struct world *world)
+{
+    update_history(state, controller, world);
+}
+
 /* The page shows the headline, and the alert rules read the same problems as `baton check`. */
 static void read_status(struct reporter *r, json_t *status)
 {
@@ -140,5 +145,5 @@ static struct promise_report read_report(
     return report;
 }
 
-const struct run_reporter reporter_ops = {
-    open_reporter, add_record, add_row, read_report, close_reporter};
+const struct run_reporter reporter_ops = {open_reporter, add_record,  note_outage,
+                                          add_row,       read_report, close_reporter};

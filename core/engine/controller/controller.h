@@ -58,6 +58,8 @@ struct controller_setup {
     bool etcd;                       /* the `fact` callback also checks etcd's health */
     controller_record_fn *on_record; /* callback for group events; may be NULL */
     controller_record_fn *on_row;    /* gets each record for the journal, before `on_record` does */
+    /* Called when an outage has begun or ended, of which no record may tell. May be NULL. */
+    void (*on_outage)(void *arg, const struct controller *controller);
     void *record_arg;
     int64_t waited_ms; /* in a pool: pool_get_age_ms, which counts towards the policy's `settle` */
     /* In a pool: called with `record_arg` before a fence. True: another member is about to take the

@@ -354,6 +354,7 @@ struct controller {
     struct servers *servers;
     struct server_member *member; /* one for each node; NULL without `servers` */
     controller_record_fn *on_record, *on_row;
+    void (*on_outage)(void *arg, const struct controller *controller);
     void *record_arg;
     bool (*hands_over)(void *arg, const char *group);     /* see controller_setup */
     enum group_answer (*needs_node)(void *arg, int node); /* likewise */

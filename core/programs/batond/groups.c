@@ -164,6 +164,7 @@ void daemon_attach_group(
         .etcd = daemon->etcd_health != NULL,
         .on_record = on_group_event,
         .on_row = on_group_row,
+        .on_outage = uptime_note_outage,
         .waited_ms = daemon->pool != NULL ? pool_get_age_ms(daemon->pool) : 0,
         .hands_over = daemon->pool != NULL ? hands_over : NULL,
         .needs_node = daemon->pool != NULL ? needs_node : NULL,

@@ -180,6 +180,7 @@ void notifier_remove_group(struct notifier *n, const char *group);
 
 /* Journals the change of the service's state that the record may have brought. */
 void uptime_add_record(struct daemon_group *group, const struct group_record *record);
+void uptime_note_outage(void *group, const struct controller *controller);
 /* Journals that these groups have been watched until now. */
 void uptime_save(struct daemon *daemon, struct daemon_group *const *group, int count);
 

@@ -27,6 +27,13 @@ void uptime_add_record(struct daemon_group *group, const struct group_record *re
     }
 }
 
+void uptime_note_outage(void *group, const struct controller *controller)
+{
+    if (((struct daemon_group *)group)->controller == controller) {
+        update_span(group);
+    }
+}
+
 void uptime_save(struct daemon *daemon, struct daemon_group *const *group, int count)
 {
     struct span *span = calloc((size_t)count + 1, sizeof *span);

@@ -112,6 +112,15 @@ void audit_note_record(
     }
 }
 
+void audit_note_outage(void *instance, const struct controller *controller)
+{
+    struct run *run = ((const struct run_instance *)instance)->run;
+
+    if (run->audit.reports != NULL && controller == run_get_controller(run)) {
+        run->setup.reporter->note_outage(run->audit.reports, controller, get_world(run));
+    }
+}
+
 /* A guard that only waits, as those of the shipped policies do, forbids nothing. */
 static void read_guards(const struct controller *controller, struct promise_status *status)
 {

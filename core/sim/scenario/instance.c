@@ -165,6 +165,7 @@ enum baton_err instance_create_controller(
     }
     setup.on_record = controller_trace_on_record;
     setup.on_row = controller_trace_on_row;
+    setup.on_outage = audit_note_outage;
     setup.record_arg = instance;
     setup.add_answers = second_group_add_answers;
     if (instance->pool != NULL) {

@@ -348,6 +348,7 @@ void audit_note_row(
     struct run *run, const struct controller *controller, const struct group_record *record);
 void audit_note_record(
     struct run *run, const struct controller *controller, const struct group_record *record);
+void audit_note_outage(void *instance, const struct controller *controller);
 void audit_update(struct run *run); /* call after each event */
 
 /* stall.c */

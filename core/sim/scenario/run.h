@@ -77,6 +77,8 @@ struct run_reporter {
     void (*add_record)(
         void *state, const struct controller *controller, struct world *world,
         const struct group_record *record);
+    /* Call for controller_setup.on_outage. */
+    void (*note_outage)(void *state, const struct controller *controller, struct world *world);
     /* Call for each record of controller_setup.on_row. */
     void (*add_row)(void *state, const struct group *group, const struct group_record *record);
     /* Call every few seconds. `is_quiet` allows to repeat the last headline. */

@@ -39,6 +39,7 @@ struct controller *controller_new(const struct controller_setup *setup)
     c->held = setup->held;
     c->servers = setup->servers;
     c->on_record = setup->on_record;
+    c->on_outage = setup->on_outage;
     c->on_row = setup->on_row;
     c->record_arg = setup->record_arg;
     c->hands_over = setup->hands_over;

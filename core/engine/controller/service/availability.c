@@ -188,7 +188,12 @@ void availability_update(struct controller *c)
         (may_be_planned_outage(c) && g->now_ms - a->failed_ms < CONTROLLER_PLANNED_OUTAGE_MS);
     bool is_down = service.level >= SERVICE_UNREACHABLE && g->phase == GROUP_RUNNING && !is_excused;
 
+    bool had_outage = c->outage.last.is_open;
+
     outage_update(c, &service, is_down);
+    if (c->outage.last.is_open != had_outage && c->on_outage != NULL) {
+        c->on_outage(c->record_arg, c);
+    }
     if (service.level == SERVICE_UP && a->down) {
         a->down = false;
         report_up(c, service.node);
