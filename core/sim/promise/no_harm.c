@@ -61,10 +61,11 @@ static bool has_probe(const struct promise *p, enum group_probe_role role, bool 
     return false;
 }
 
-/* True if another node could have told Baton that the service's port answers. */
+/* True if another node could have told Baton that the service's port answers. A full service
+ * accepts no connection from it either. */
 static bool has_witness(const struct promise *p, int node)
 {
-    for (int i = 0; i < p->sim->n_nodes; i++) {
+    for (int i = 0; i < p->sim->n_nodes && !sim_is_service_full(p->sim, node); i++) {
         if (i != node && has_lasted(p, p->node[i].reachable, MINUTE_MS) &&
             ability_is_link_clean(p->sim, SIM_NODE + i, SIM_NODE + node)) {
             return has_probe(p, GROUP_ROLE_NONE, true) && has_lasted(p, p->served, MINUTE_MS);
