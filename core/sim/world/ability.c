@@ -180,8 +180,8 @@ static void assess_state(const struct sim *sim, int node, int index, struct abil
     a->has_instance |= moves && !sim_is_resource_stopped(r);
     a->has_exclusive |=
         moves && !sim_is_resource_stopped(r) && model_is_resource_exclusive(sim, r->name);
-    a->hides_start |= moves && r->was_started && model_is_resource_exclusive(sim, r->name) &&
-                      !was_ever_shown(sim, r->name);
+    a->hides_start |= moves && r->was_started && (r->loops || r->queue_ms > 0) &&
+                      model_is_resource_exclusive(sim, r->name) && !was_ever_shown(sim, r->name);
     a->is_upgraded |= is_locked && !r->up && r->ending == SIM_ENDING_STOP;
     a->has_job |= a->is_upgraded || (r->job != SIM_JOB_NONE && r->job != SIM_JOB_LOOPING);
     a->runs_outside |= r->outside;

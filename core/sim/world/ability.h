@@ -14,9 +14,9 @@ struct ability {
     /* The service as it is. */
     bool has_instance;  /* a resource that moves with the group is not stopped */
     bool has_exclusive; /* such a resource must not run on two nodes */
-    bool hides_start;  /* Baton has started such a resource, which no status check has ever shown */
-    bool has_defect;   /* a resource is down or misbehaves, other than by somebody's work on it */
-    bool shows_defect; /* a status check would show a resource as down */
+    bool hides_start;   /* a fault has kept every status check from showing such a resource run */
+    bool has_defect;    /* a resource is down or misbehaves, other than by somebody's work on it */
+    bool shows_defect;  /* a status check would show a resource as down */
     bool is_worked_on; /* somebody restarts or upgrades a resource, and a status check shows that */
     bool is_stopping;  /* that restart has not stopped it yet */
     bool is_upgraded;  /* a resource was told to stop, and a package manager is at work */
