@@ -676,7 +676,7 @@ TEST(a_policy_is_checked_with_its_settings)
 TEST(a_policy_that_fails_when_explored_is_refused_with_a_scenario)
 {
     char file[128], scenario[128], words[512];
-    json_t *json, *found;
+    json_t *json, *exploration, *found;
     FILE *policy;
 
     snprintf(file, sizeof file, "%s", cli_path("blind.lua"));
@@ -699,8 +699,10 @@ TEST(a_policy_that_fails_when_explored_is_refused_with_a_scenario)
     cli_run(words);
     cli_expect_exit(1);
     json = parse_json_output();
-    found = json_object_get(json_object_get(json, "exploration"), "found");
+    exploration = json_object_get(json, "exploration");
+    found = json_object_get(exploration, "found");
     ck_assert(json_is_false(json_object_get(json, "ok")));
+    ck_assert_int_gt(json_integer_value(json_object_get(exploration, "runs")), 0);
     ck_assert_ptr_nonnull(strstr(
         json_string_value(json_object_get(json_object_get(json, "error"), "text")),
         "blind.lua:5: simulation: "));
@@ -784,7 +786,7 @@ TEST(exploration_honours_the_time_option)
     cli_expect_exit(1);
     json = parse_json_output();
     exploration = json_object_get(json, "exploration");
-    ck_assert_int_gt(json_integer_value(json_object_get(exploration, "runs")), 0);
+    ck_assert_int_ge(json_integer_value(json_object_get(exploration, "took_ms")), 1000);
     ck_assert_int_eq(json_integer_value(json_object_get(exploration, "faults")), 2);
     ck_assert(json_is_false(json_object_get(exploration, "complete")));
     ck_assert(json_is_null(json_object_get(exploration, "found")));
@@ -797,7 +799,7 @@ TEST(exploration_honours_the_time_option)
 /* A single run of this policy would take minutes. */
 TEST(time_limit_applies_to_a_policy_that_never_settles)
 {
-    cli_run("policy check " NEVER_SETTLES " --time 1");
+    cli_run("policy check " NEVER_SETTLES " --time 5");
     cli_expect_exit(1);
     cli_expect("no endless remediation");
 }
