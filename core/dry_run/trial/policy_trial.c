@@ -10,10 +10,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #define PROBES_SETTLE_MS 30000
-#define CPU_MAX_S        2 /* CPU time limit of the planned move */
 
 static void warn_stray_folder(void *arg, const char *folder, const char *text)
 {
@@ -371,17 +369,15 @@ static bool is_active(const struct run *run, int node)
     return controller != NULL && controller_group(controller)->node[node].fsm.state == FSM_ACTIVE;
 }
 
-/* Runs the simulation until `end_ms`. Returns false if `node` becomes active, or if the run fails
- * or exceeds the CPU time limit. */
+/* Runs the simulation until `end_ms`. Returns false if `node` becomes active, or if the run
+ * fails. */
 static bool run_until_active(struct run *run, int node, int64_t end_ms)
 {
-    clock_t limit = clock() + CPU_MAX_S * CLOCKS_PER_SEC;
     struct baton_error error;
     bool more = true;
 
     while (more) {
-        if (run_next_event(run, end_ms, &more, &error) != BATON_OK || is_active(run, node) ||
-            clock() > limit) {
+        if (run_next_event(run, end_ms, &more, &error) != BATON_OK || is_active(run, node)) {
             return false;
         }
     }
