@@ -205,9 +205,23 @@ static void on_ended(struct channel *channel, int code, const char *error, bool 
     }
 }
 
+/* Closes the newest idle session, if there is one. */
+static void close_spare_session(struct session_pool *pool)
+{
+    struct session *spare = NULL;
+
+    for (struct session *one = pool->sessions; one != NULL; one = one->next) {
+        spare = one->state == SESSION_IDLE ? one : spare;
+    }
+    if (spare != NULL) {
+        close_session(spare, false);
+    }
+}
+
 /* Closes a failed session. An idle session may have died unnoticed; its job is then retried, unless
  * the job modifies the node and may have started. If a session fails to start, the waiting jobs
- * fail too, unless another session can run them: the node may limit the number of sessions. */
+ * fail too, unless another session can run them: the node may limit the number of sessions.
+ * If the pool's own sessions use up that limit, one makes room for a test of the login. */
 static void close_failed_session(struct session *session)
 {
     struct session_pool *pool = session->pool;
@@ -223,6 +237,7 @@ static void close_failed_session(struct session *session)
         }
     } else if (session->state == SESSION_STARTING) {
         int others = count_sessions(pool, SESSION_IDLE) + count_sessions(pool, SESSION_BUSY);
+        bool can_make_room;
 
         /* Count sessions that are still starting, because the node may refuse one session before
          * the others are ready. Ignore much newer ones, or jobs for a dead node would never
@@ -231,11 +246,15 @@ static void close_failed_session(struct session *session)
             others += one->state == SESSION_STARTING && one->error[0] == '\0' &&
                       one->opened_ms < session->opened_ms + RECENT_MS;
         }
+        can_make_room = session->channel.is_full && others > 1;
+        if (can_make_room && session->channel.new_login) {
+            close_spare_session(pool);
+        }
         pool->start_failed_ms = session_now_ms();
         text_copy(pool->start_error, sizeof pool->start_error, session->error);
         DL_FOREACH(pool->waiting, job)
         {
-            job->failed = others == 0 || job->new_login;
+            job->failed = others == 0 || (job->new_login && !can_make_room);
             job->denied = job->failed && session->channel.denied;
             job->account_refused = job->failed && session->channel.account_refused;
         }

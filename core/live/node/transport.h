@@ -26,6 +26,7 @@ struct channel {
     bool expects_data; /* output is awaited, so a transport that polls must poll */
     /* Set by the transport: */
     bool account_refused; /* before `on_end`: see WORLD_ACCOUNT_REFUSED */
+    bool is_full;         /* before `on_end`: the node allows no further session */
     void *handle;
     bool denied; /* before `on_end`: the error is about credentials, not about the connection */
     const char *login; /* login method for messages: "by NTLM, encrypted, on port 5985" */

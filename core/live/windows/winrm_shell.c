@@ -219,6 +219,7 @@ static void handle_fault(struct winrm_shell *shell, const struct wsman_response 
     char why[WINRM_WHY_MAX];
 
     shell->channel->account_refused = answer->fault == WSMAN_FAULT_DENIED;
+    shell->channel->is_full = answer->fault == WSMAN_FAULT_FULL;
     if (gone && shell->action == WSMAN_SEND && !shell->has_received) {
         discard_stdin(shell); /* The program failed to start; its stderr has the reason. */
         advance_shell(shell);

@@ -47,6 +47,23 @@ TEST_EACH(user_and_password_are_enough, COUNT(users))
     ck_assert(!fixture_has_file(&w.f, LOCKOUT_FILE));
 }
 
+TEST(a_login_test_waits_while_the_other_sessions_fill_the_quota)
+{
+    struct world_request request = windows_request(WINDOWS_SCRIPT("Start-Sleep 3"), DEADLINE_MS);
+    static struct answer busy[5];
+
+    windows_set_up(&w, WINDOWS_HTTP, false);
+    request.u.exec.urgent = true;
+    for (int i = 0; i < (int)COUNT(busy); i++) {
+        world_start(w.f.world, &request, answer_store, &busy[i]);
+    }
+    windows_wait_for(&w, "return lab.counts 'server01'", "5 shells, 5 commands");
+    request = windows_request(WINDOWS_SCRIPT("exit 0"), DEADLINE_MS);
+    request.u.exec.fresh = true;
+    fixture_run_request(&w.f, &request, &w.a);
+    WINDOWS_EXPECT(w.a, WORLD_OK, "by NTLM");
+}
+
 TEST(https_port_is_detected_and_channel_binding_used)
 {
     windows_set_up(&w, WINDOWS_HTTP, false);

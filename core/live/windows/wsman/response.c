@@ -36,7 +36,7 @@ static const struct {
     {2150858843u, WSMAN_FAULT_GONE, "the shell does not exist on the host"},
     {2150858816u, WSMAN_FAULT_GONE, "the WinRM resource does not exist on the host"},
     {2147943418u, WSMAN_FAULT_GONE, "the shell was deleted while the command ran"},
-    {2150859173u, WSMAN_FAULT_OTHER,
+    {2150859173u, WSMAN_FAULT_FULL,
      "too many shells are open on the host: close some, or raise MaxShellsPerUser (winrm set "
      "winrm/config/winrs)"},
     {2150859174u, WSMAN_FAULT_OTHER,

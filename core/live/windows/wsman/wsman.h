@@ -52,6 +52,7 @@ enum wsman_fault {
     WSMAN_FAULT_AGAIN,  /* the Receive timed out without output, and must be repeated */
     WSMAN_FAULT_GONE,   /* the shell or command is gone, or has closed its stdin */
     WSMAN_FAULT_DENIED, /* the account is not an administrator */
+    WSMAN_FAULT_FULL,   /* the account may open no further shell */
 };
 
 struct wsman_stream { /* output from one response; malloc'd, or NULL if empty */
