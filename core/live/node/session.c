@@ -205,8 +205,8 @@ static void on_ended(struct channel *channel, int code, const char *error, bool 
     }
 }
 
-/* Closes the newest idle session, if there is one. */
-static void close_spare_session(struct session_pool *pool)
+/* Ends the idle time of the newest idle session, if there is one. */
+static void expire_spare_session(struct session_pool *pool)
 {
     struct session *spare = NULL;
 
@@ -214,7 +214,7 @@ static void close_spare_session(struct session_pool *pool)
         spare = one->state == SESSION_IDLE ? one : spare;
     }
     if (spare != NULL) {
-        close_session(spare, false);
+        event_active(spare->timer, EV_TIMEOUT, 0);
     }
 }
 
@@ -248,7 +248,7 @@ static void close_failed_session(struct session *session)
         }
         can_make_room = session->channel.is_full && others > 1;
         if (can_make_room && session->channel.new_login) {
-            close_spare_session(pool);
+            expire_spare_session(pool);
         }
         pool->start_failed_ms = session_now_ms();
         text_copy(pool->start_error, sizeof pool->start_error, session->error);
