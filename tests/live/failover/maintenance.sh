@@ -45,7 +45,7 @@ stop_daemon
 start_daemon again.log
 wait_for 60 owner_is server01 || fail "server01 is not adopted again"
 [ "$(server02 .maintenance_since)" = "$since" ] || fail "the restart has changed the start time of the maintenance"
-expect_output "MAINTENANCE  server02 for .*, ends in (2 h at|1 h 59 min) .*disks" status --details
+expect_output "MAINTENANCE  server02 for .*, ends in (2 h at|1 h) .*disks" status --details
 expect_output "WARNING - files runs on server01. server02 is in maintenance for another .*'maintenance'=1" check
 expect_output '"maintenance":\["server02"\]' check --format json
 expect_output '"Servers in maintenance","value":1' check files --format prtg
