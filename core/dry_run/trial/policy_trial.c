@@ -369,19 +369,17 @@ static bool is_active(const struct run *run, int node)
     return controller != NULL && controller_group(controller)->node[node].fsm.state == FSM_ACTIVE;
 }
 
-/* Runs the simulation until `end_ms`. Returns false if `node` becomes active, or if the run
- * fails. */
-static bool run_until_active(struct run *run, int node, int64_t end_ms)
+/* Runs the simulation until `node` is active, but at most until `end_ms`. */
+static enum baton_err run_until_active(
+    struct run *run, int node, int64_t end_ms, struct baton_error *error)
 {
-    struct baton_error error;
-    bool more = true;
+    enum baton_err err;
+    bool more;
 
-    while (more) {
-        if (run_next_event(run, end_ms, &more, &error) != BATON_OK || is_active(run, node)) {
-            return false;
-        }
-    }
-    return true;
+    do {
+        err = run_next_event(run, end_ms, &more, error);
+    } while (err == BATON_OK && more && !is_active(run, node));
+    return err;
 }
 
 static const char *find_failed_step(const struct run *run)
@@ -400,8 +398,9 @@ static const char *find_failed_step(const struct run *run)
 /* Simulates one planned move without any fault. The explorer accepts a move that fails safely and
  * returns to the original node, so it can't detect a policy with which every move fails.
  *
- * Returns true if the move starts a resource too early, or if a step fails and the target never
- * becomes active. `failure` then has the reason, and a scenario that the caller frees. */
+ * Returns true if the move starts a resource too early, if the run ends in an error, or if a step
+ * fails and the target never becomes active. `failure` then has the reason, and a scenario that the
+ * caller frees. */
 static bool planned_move_fails(
     const struct run_setup *setup, const struct policy_table *table,
     struct explore_failure *failure)
@@ -414,6 +413,7 @@ static bool planned_move_fails(
     struct scenario *scenario = NULL;
     struct run *run = NULL;
     struct baton_error error;
+    enum baton_err err;
     char text[512];
     bool unsafe;
 
@@ -425,18 +425,23 @@ static bool planned_move_fails(
         "    expect.active(\"%s\", { by = %lld }),\n"
         "}\n",
         begin_s, name, name, end_s);
-    if (scenario_read("move.lua", text, strlen(text), setup->site, &scenario, &error) != BATON_OK) {
-        return false;
-    }
+    err = scenario_read("move.lua", text, strlen(text), setup->site, &scenario, &error);
     trial.scenario = scenario;
     trial.seed = 1;
-    if (run_new(&trial, &run, &error) == BATON_OK && run_until_active(run, target, end_s * 1000)) {
+    err = err == BATON_OK ? run_new(&trial, &run, &error) : err;
+    err = err == BATON_OK ? run_until_active(run, target, end_s * 1000, &error) : err;
+    if (err == BATON_OK && !is_active(run, target)) {
         step = find_failed_step(run);
     }
     unsafe = run != NULL && run_get_sim(run)->unsafe.at_ms >= 0;
     if (unsafe) {
         *failure = (struct explore_failure){.kind = EXPLORE_UNSAFE_START, .scenario = strdup(text)};
         snprintf(failure->text, sizeof failure->text, "%s", run_get_sim(run)->unsafe.text);
+    } else if (err != BATON_OK) {
+        *failure = (struct explore_failure){.kind = EXPLORE_BROKEN, .scenario = strdup(text)};
+        snprintf(
+            failure->text, sizeof failure->text, "a move to %s can't be played to its end: %.400s",
+            name, error.text);
     } else if (step != NULL) {
         *failure = (struct explore_failure){.kind = EXPLORE_FAILED_MOVE, .scenario = strdup(text)};
         snprintf(
@@ -445,7 +450,7 @@ static bool planned_move_fails(
     }
     run_free(run);
     scenario_free(scenario);
-    return unsafe || step != NULL;
+    return unsafe || err != BATON_OK || step != NULL;
 }
 
 /* Simulates a planned move. If it fails, its error replaces the result of the fault simulation. */
