@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define PROBES_SETTLE_MS 30000
 
@@ -369,7 +370,15 @@ static bool is_active(const struct run *run, int node)
     return controller != NULL && controller_group(controller)->node[node].fsm.state == FSM_ACTIVE;
 }
 
-/* Runs the simulation until `node` is active, but at most until `end_ms`. */
+static bool is_moving_by_hand(const struct run *run)
+{
+    const struct group *group = run_get_group(run);
+
+    return group != NULL && group->move.kind != GROUP_MOVE_NONE && group->move.by_operator;
+}
+
+/* Runs the simulation until `node` is active, or the probes have settled after the operator's move,
+ * but at most until `end_ms`. */
 static enum baton_err run_until_active(
     struct run *run, int node, int64_t end_ms, struct baton_error *error)
 {
@@ -377,7 +386,12 @@ static enum baton_err run_until_active(
     bool more;
 
     do {
+        bool was_moving = is_moving_by_hand(run);
+
         err = run_next_event(run, end_ms, &more, error);
+        if (was_moving && !is_moving_by_hand(run)) {
+            end_ms = MIN(end_ms, run_now_ms(run) + PROBES_SETTLE_MS);
+        }
     } while (err == BATON_OK && more && !is_active(run, node));
     return err;
 }
@@ -408,7 +422,7 @@ static bool planned_move_fails(
     int target = find_least_preferred(setup->site);
     const char *name = setup->site->node[target].name, *step = NULL;
     long long begin_s = (2 * table->rules.settle_ms + PROBES_SETTLE_MS) / 1000;
-    long long end_s = begin_s + policy_max_move_ms(table) / 1000;
+    long long end_s = MIN(begin_s + policy_max_move_ms(table) / 1000, SCENARIO_END_MAX_MS / 1000);
     struct run_setup trial = *setup;
     struct scenario *scenario = NULL;
     struct run *run = NULL;
@@ -423,8 +437,9 @@ static bool planned_move_fails(
         "return scenario \"a planned move\" {\n"
         "    at(%lld, failover { to = \"%s\", force = true, reason = \"a trial\" }),\n"
         "    expect.active(\"%s\", { by = %lld }),\n"
+        "    ends(%lld),\n"
         "}\n",
-        begin_s, name, name, end_s);
+        begin_s, name, name, end_s, end_s);
     err = scenario_read("move.lua", text, strlen(text), setup->site, &scenario, &error);
     trial.scenario = scenario;
     trial.seed = 1;

@@ -21,6 +21,11 @@ is_refused() {
 
 configure_with ''
 check_policy || exit 2
+
+# The longest possible move may last more than a day.
+RESOURCES="<unit name='db.service' port='5432' start-timeout='12h'/>" configure default.lua
+check_policy || fail "policy check refuses a long start timeout"
+
 is_refused 'sql.stop = function() end sql.kill = sql.stop' 'can never move'
 is_refused 'sql.start = function() end' 'can never move'
 
