@@ -315,7 +315,8 @@ static void on_create(struct message *message)
     char idle[32];
 
     expire_shells(message->host);
-    if (message->host->n_shells >= SHELLS_MAX) {
+    if (message->host->n_shells >= SHELLS_MAX &&
+        !wsman_has_fault(message->host, "no_shell_quota", idle, sizeof idle)) {
         send_fault(
             message, "w:QuotaLimit", 2150859173u,
             "The maximum number of concurrent shells for this user has been exceeded.");

@@ -496,7 +496,8 @@ static bool needs_new_session(
         return false;
     }
     if (count == 0 || job->urgent) {
-        return count < script->urgent_max;
+        /* A test of the login can't use an open session, so it may have one more. */
+        return count < script->urgent_max + job->new_login;
     }
     return count < script->sessions_max && starting_count < script->starting_max &&
            (waited_ms >= script->patience_ms || waited_ms >= job->timeout_ms / 3);

@@ -47,17 +47,27 @@ TEST_EACH(user_and_password_are_enough, COUNT(users))
     ck_assert(!fixture_has_file(&w.f, LOCKOUT_FILE));
 }
 
-TEST(a_login_test_waits_while_the_other_sessions_fill_the_quota)
+/* The host's quota, and Baton's own limit. */
+static const struct {
+    int sessions;
+    const char *faults, *counts;
+} full[] = {
+    {5, "lab.server01.faults = {}", "5 shells, 5 commands"},
+    {8, "lab.server01.faults = { no_shell_quota = true }", "8 shells, 8 commands"},
+};
+
+TEST_EACH(a_login_test_passes_although_all_sessions_were_busy, COUNT(full))
 {
     struct world_request request = windows_request(WINDOWS_SCRIPT("Start-Sleep 3"), DEADLINE_MS);
-    static struct answer busy[5];
+    static struct answer busy[8];
 
     windows_set_up(&w, WINDOWS_HTTP, false);
+    run_lua(full[_i].faults);
     request.u.exec.urgent = true;
-    for (int i = 0; i < (int)COUNT(busy); i++) {
+    for (int i = 0; i < full[_i].sessions; i++) {
         world_start(w.f.world, &request, answer_store, &busy[i]);
     }
-    windows_wait_for(&w, "return lab.counts 'server01'", "5 shells, 5 commands");
+    windows_wait_for(&w, "return lab.counts 'server01'", full[_i].counts);
     request = windows_request(WINDOWS_SCRIPT("exit 0"), DEADLINE_MS);
     request.u.exec.fresh = true;
     fixture_run_request(&w.f, &request, &w.a);
