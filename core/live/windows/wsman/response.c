@@ -42,7 +42,7 @@ static const struct {
     {2150859174u, WSMAN_FAULT_OTHER,
      "too many commands are running on the host: raise MaxConcurrentOperationsPerUser (winrm set "
      "winrm/config/service)"},
-    {2150859071u, WSMAN_FAULT_OTHER, "too many users have a shell open on the host"},
+    {2150859179u, WSMAN_FAULT_OTHER, "too many users have a shell open on the host"},
     {2150858770u, WSMAN_FAULT_OTHER, "the host can't be reached, or WinRM is not set up on it"},
     {2150858778u, WSMAN_FAULT_OTHER, "the host rejects the request as invalid"},
 };

@@ -172,6 +172,7 @@ static const struct {
     {FAULT("2150858793", "x"), WSMAN_FAULT_AGAIN, "no output yet"},
     {FAULT("2150858843", "x"), WSMAN_FAULT_GONE, "the shell does not exist"},
     {FAULT("2150859173", "x"), WSMAN_FAULT_FULL, "raise MaxShellsPerUser"},
+    {FAULT("2150859179", "x"), WSMAN_FAULT_OTHER, "too many users have a shell open"},
     {FAULT("2147942405", "x"), WSMAN_FAULT_DENIED, "not an administrator"},
     {FAULT("17", "The disk\nis odd. "), WSMAN_FAULT_OTHER, "fault 17: The disk is odd."},
     {FAULT("", "just so"), WSMAN_FAULT_OTHER, "just so"},
