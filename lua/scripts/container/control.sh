@@ -268,6 +268,7 @@ start:*)
 stop:/*)
     # A project's containers are removed, so that `compose restart` on a standby starts nothing. `down` misses those of
     # an earlier name or profile, whose exit would count as a failure after the next start.
+    compose_seconds=20 # a stop that fails on a busy server costs more than the wait
     find_containers afresh
     if [ -n "$ids" ]; then
         { run_compose 0 down --remove-orphans || run_compose 0 down; } >/dev/null 2>&1

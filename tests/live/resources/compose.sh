@@ -110,7 +110,9 @@ if [ "$runtime" = docker ]; then
     forget
     check "... and is not stopped if it has lost its file unseen" not is stopped $shop
     prepare "mv $top/elsewhere.gone $top/elsewhere"
-    check "... and stops again" stops $shop
+    printf '#!/bin/sh\nsleep 4\nexec /usr/bin/docker-compose "$@"\n' | lab_write server01 /opt/slow/docker-compose 755
+    SCRIPT_SETTINGS='PATH=/opt/slow:$PATH' check "... and stops again, even if Compose 1 is slow" baton stop $shop
+    check "... which leaves only the other project" eval 'is stopped $shop && has_only_neighbour'
 fi
 if [ "$variant" = docker-2 ]; then
     choose_file $shop deploy/prod.yml 'name: third'
