@@ -17,10 +17,10 @@ local MAIL_PROBES = tables.to_set { "smtp", "pop3", "imap" }
 local PROXY_PORT = 3128
 local HTTP_RESPONSE = "HTTP/" -- as `expect`: a web server or proxy on another port, which does not speak first
 
-local CHECK      = script_file "probe/check.sh"
-local MYSQL      = script_file "probe/mysql.sh"
-local POSTGRESQL = script_file "probe/postgresql.sh"
-local LISTENER   = script_file "linux/sockets.sh" .. "\n" .. script_file "probe/listener.sh" .. "\n"
+local CHECK      = remote.LIMIT .. script_file "probe/check.sh"
+local MYSQL      = remote.LIMIT .. script_file "probe/mysql.sh"
+local POSTGRESQL = remote.LIMIT .. script_file "probe/postgresql.sh"
+local LISTENER   = remote.LIMIT .. script_file "linux/sockets.sh" .. "\n" .. script_file "probe/listener.sh" .. "\n"
     .. script_file "probe/connect.sh"
 
 -- Returns the request of a port's first probe, or nil. Windows would answer a TLS handshake in the kernel.

@@ -15,7 +15,7 @@ local probes = {}
 
 local on_windows = remote.on_windows()
 
-local DISK_WRITE   = script_file "disk/write.sh"
+local DISK_WRITE   = remote.LIMIT .. script_file "disk/write.sh"
 local DISK_TIMEOUT = 12 -- seconds; the script gives up 3 s earlier, because a killed script gives no result
 local LINK_RETURN  = 15 -- seconds for which a link must be back
 local RISE_MAX     = 1000

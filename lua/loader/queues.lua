@@ -14,7 +14,7 @@ local queues = {}
 local SOCKETS    = script_file "linux/sockets.sh" .. "\n"
 local IS_WAITING = remote.shell(SOCKETS:gsub("fetch_from_proc%(%).*", "") .. script_file "probe/is_waiting.sh")
 local LIST       = remote.shell(SOCKETS .. script_file "probe/queues.sh")
-local ENQUEUE    = shared_text.new(SOCKETS .. script_file "probe/enqueue.sh")
+local ENQUEUE    = shared_text.new(remote.LIMIT .. SOCKETS .. script_file "probe/enqueue.sh")
 local HAS_SOCKET = script_file "systemd/has_socket.sh"
 
 local STUCK_AFTER    = 30    -- seconds

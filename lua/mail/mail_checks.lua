@@ -11,7 +11,7 @@ local tables         = require "tables"
 
 local mail_checks = {}
 
-local NAMES     = script_file "inventory/names.sh" .. "\n" .. script_file "mail/names.sh"
+local NAMES     = remote.LIMIT .. script_file "inventory/names.sh" .. "\n" .. script_file "mail/names.sh"
 local POSTFIX   = script_file "mail/postfix.sh"
 local DOVECOT   = script_file "mail/dovecot.sh"
 local USERS     = script_file "mail/users.sh"

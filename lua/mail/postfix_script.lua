@@ -4,7 +4,7 @@ local remote = require "remote"
 
 local postfix_script = {}
 
-local COMMON = script_file "remote/find_owner.sh" .. "\n" .. script_file "mail/common.sh" .. "\n"
+local COMMON = remote.LIMIT .. script_file "remote/find_owner.sh" .. "\n" .. script_file "mail/common.sh" .. "\n"
 
 --- Returns what precedes a script.
 ---@param options { postfix_config?: string, dovecot_config?: string }

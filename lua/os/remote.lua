@@ -11,8 +11,13 @@ local remote = {}
 --- The exit code of probe.share if the share is full.
 remote.NO_SPACE = 28
 
---- The exit code of a command from remote.shell_with_timeout at its time limit.
+--- What precedes a script that calls run_limited.
+remote.LIMIT = script_file "linux/limit.sh" .. "\n"
+
+--- The exit code of run_limited, and of a command from remote.shell_with_timeout, at its time limit.
 remote.TIMED_OUT = 124
+
+local RUN_LIMITED = remote.LIMIT .. 'run_limited "$@"'
 
 --- Returns true if the node runs Windows, so that its commands are PowerShell.
 ---@param node Node
@@ -76,7 +81,7 @@ end
 ---@return string[] command
 ---@return table<string, string> env  for the request
 function remote.shell_with_timeout(seconds, script, directory, ...)
-    return { "timeout", "-s", "KILL", ("%g"):format(seconds), "sh", "-c", script, "sh", directory, ... },
+    return { "sh", "-c", RUN_LIMITED, "run_limited", ("%g"):format(seconds), "sh", "-c", script, "sh", directory, ... },
         { BATON_TIMEOUT_MESSAGE = ("%s hangs: no answer within %g s"):format(directory, seconds) }
 end
 
@@ -86,8 +91,8 @@ end
 ---@return string[] command
 ---@return table<string, string> env  for the request
 function remote.change_timeout(seconds, command)
-    local _, at = tables.find(command, function(word) return word == "timeout" end)
-    local script, first_argument = command[at + 6], at + 8
+    local _, at = tables.find(command, function(word) return word == "run_limited" end)
+    local script, first_argument = command[at + 4], at + 6
     local changed, env = remote.shell_with_timeout(seconds, script, table.unpack(command, first_argument))
     return tables.join({ table.unpack(command, 1, at - 1) }, changed), env
 end

@@ -12,7 +12,7 @@ local shutdown = {}
 
 local PERMIT  = script_file "permit/common.sh" .. "\n"
 local FILES   = script_file "shutdown/files.sh"
-local ON_STOP = script_file "shutdown/shut_down.sh"
+local ON_STOP = remote.LIMIT .. script_file "shutdown/shut_down.sh"
 local STATUS  = PERMIT .. script_file "shutdown/status.sh"
 local ADDRESS = script_file "shutdown/address.sh"
 local NOTE    = script_file "linux/share_users.sh" .. "\n" .. signing.SCRIPT .. script_file "shutdown/note.sh"

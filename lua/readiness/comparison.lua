@@ -158,7 +158,8 @@ function comparison.make_checks(resources)
     }
     if directories[1] then
         local item = { name = "same-ids", title = "user and group IDs are as on the active node" }
-        local script = tostring(unit_scripts.READ_SERVICE) .. "\n" .. script_file "readiness/accounts.sh"
+        local script = remote.LIMIT .. tostring(unit_scripts.READ_SERVICE) .. "\n"
+            .. script_file "readiness/accounts.sh"
         local fetch = make_fetcher(script, table.concat(units, " "), table.unpack(directories))
         table.insert(checks, make_check(item, fetch, compare_accounts))
     end

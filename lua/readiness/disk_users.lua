@@ -10,8 +10,8 @@ local unit_scripts = require "unit_scripts"
 
 local disk_users = {}
 
-local FIND = shared_text.new(tostring(unit_scripts.READ_SERVICE) .. script_file "linux/sockets.sh" .. "\n"
-    .. script_file "readiness/processes.sh" .. "\n" .. script_file "linux/mounts.sh" .. "\n"
+local FIND = shared_text.new(remote.LIMIT .. tostring(unit_scripts.READ_SERVICE) .. script_file "linux/sockets.sh"
+    .. "\n" .. script_file "readiness/processes.sh" .. "\n" .. script_file "linux/mounts.sh" .. "\n"
     .. script_file "linux/disk_users.sh" .. "\n" .. script_file "readiness/disk_users.sh")
 
 local NAMED_MAX = 4 -- units in one result; the status cuts longer texts off

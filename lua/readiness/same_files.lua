@@ -219,7 +219,7 @@ function same_files.make_check(list, paths, harmless)
     self.variables = ("export NAMED=%s DISKS=%s SKIPPED=%s HARMLESS=%s\n"):format(
         remote.quote(table.concat(self.paths, "\n")), remote.quote(table.concat(disks, "\n")),
         remote.quote(match_skipped(disks)), remote.quote(harmless .. "|" .. harmless_paths.WRITES))
-    spec.names = script_file "inventory/names.sh"
+    spec.names = remote.LIMIT .. script_file "inventory/names.sh"
     function spec.compare(pair) return compare(self, pair) end
     function spec.fetch(pair)
         local files = fetch_sums(self, pair, pair.node, "")

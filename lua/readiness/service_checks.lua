@@ -18,8 +18,8 @@ local PROCESSES   = shared_text.new(script_file "linux/sockets.sh" .. "\n" .. sc
 local LOCAL_FILES = shared_text.new(script_file "linux/mounts.sh" .. "\n" .. script_file "readiness/bind_zones.sh"
     .. "\n" .. script_file "readiness/local_files.sh")
 local SOCKETS     = script_file "readiness/sockets.sh"
-local REPLICA     = script_file "readiness/replica.sh"
-local CERTIFICATE = script_file "readiness/certificate.sh"
+local REPLICA     = remote.LIMIT .. script_file "readiness/replica.sh"
+local CERTIFICATE = remote.LIMIT .. script_file "readiness/certificate.sh"
 
 local NO_PROCESSES = 3 -- an exit code of local_files.sh
 local NO_ANSWER = 3    -- an exit code of replica.sh

@@ -10,8 +10,8 @@ local unit_scripts   = require "unit_scripts"
 local tracer = {}
 
 local TRACE = shared_text.new(script_file "drill/trace.pl")
-local START = script_file "drill/start.sh"
-local END   = script_file "drill/end.sh"
+local START = shared_text.new(shared_text.join(remote.LIMIT, unit_scripts.READ_SERVICE, script_file "drill/start.sh"))
+local END   = remote.LIMIT .. script_file "drill/end.sh"
 local MOVED = shared_text.new(script_file "linux/mounts.sh" .. "\n" .. script_file "drill/moved.sh")
 local SUMMARIZE = shared_text.new(script_file "drill/paths.pl" .. "\n" .. script_file "drill/host_paths.pl" .. "\n"
     .. script_file "drill/summarize.pl")
@@ -68,7 +68,7 @@ end
 function tracer.observe(subject, node, work)
     local name = "baton-drill-" .. group.name
     local started = node:exec { input = tostring(TRACE), timeout = 30,
-        command = remote.shell(shared_text.join(unit_scripts.READ_SERVICE, START),
+        command = remote.shell(START,
         table.concat(subject.units, " "), name, group.share or "",
         table.concat(tables.list_field(subject.list, "directory"), "\n"), subject.harmless_reads,
         harmless_paths.WRITES) }

@@ -12,11 +12,11 @@ local CONTROL = UNIT .. script_file "commands/tag.sh" .. "\n" .. script_file "sy
 local START  = CONTROL .. script_file "commands/start.sh"
 local STOP   = CONTROL .. script_file "commands/stop.sh"
 local KILL   = CONTROL .. script_file "commands/kill.sh" .. "\n" .. script_file "commands/stop.sh"
-local STATUS = UNIT .. script_file "commands/status.sh"
+local STATUS = remote.LIMIT .. UNIT .. script_file "commands/status.sh"
 
 local function add_report(script)
-    return ("%scontrol() (\n%s\n)\ncheck() {\n%s\n}\n%s"):format(CONTROL, script, script_file "commands/status.sh",
-        script_file "commands/report.sh")
+    return ("%scontrol() (\n%s\n)\ncheck() {\n%s\n}\n%s"):format(remote.LIMIT .. CONTROL, script,
+        script_file "commands/status.sh", script_file "commands/report.sh")
 end
 
 local REPORTING_START = add_report(script_file "commands/start.sh")

@@ -5,7 +5,7 @@ local resource = require "resource"
 
 local container = {}
 
-local CONTROL = script_file "linux/packages.sh" .. "\n" .. script_file "container/common.sh" .. "\n"
+local CONTROL = remote.LIMIT .. script_file "linux/packages.sh" .. "\n" .. script_file "container/common.sh" .. "\n"
     .. script_file "container/status.sh" .. "\n" .. script_file "container/control.sh"
 
 local restart_commands = {} -- by the resource's name

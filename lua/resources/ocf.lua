@@ -13,7 +13,7 @@ local ROOT = "/usr/lib/ocf"
 
 local PROBED_INTERVAL = 30 -- seconds between two runs of the monitor action, if the resource also has a probe
 
-local COMMON  = script_file "linux/cgroup.sh" .. "\n" .. script_file "commands/unit.sh" .. "\n"
+local COMMON  = remote.LIMIT .. script_file "linux/cgroup.sh" .. "\n" .. script_file "commands/unit.sh" .. "\n"
     .. script_file "ocf/common.sh" .. "\n"
 local CONTROL = COMMON .. script_file "commands/tag.sh" .. "\n"
 local STOPPING = script_file "linux/mounts.sh" .. "\n" .. script_file "linux/disk_users.sh" .. "\n"

@@ -15,7 +15,7 @@ local status_checker = {}
 ---@field requested_at number?  when the node was asked, which is earlier for a cached response
 
 local NOT_RUNNING = 3 -- the exit code of LSB
-local ABORTED_MIN = 124 -- from this exit code on, a command has timed out, could not be run, or was killed
+local ABORTED_MIN = remote.TIMED_OUT -- from this exit code on, a command has timed out, could not run, or was killed
 
 -- Returns true if the command has not ended well enough to prove a stop. A resource's own parser judges ordinary codes.
 local function is_cut_short(r, text)

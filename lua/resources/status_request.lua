@@ -17,7 +17,8 @@ local tables      = require "tables"
 local status_request = {}
 
 local BATCH = script_file "resource/status.sh"
-local LISTENERS = shared_text.new(script_file "linux/sockets.sh" .. "\n" .. script_file "linux/listeners.sh")
+local LISTENERS = shared_text.new(remote.LIMIT .. script_file "linux/sockets.sh" .. "\n"
+    .. script_file "linux/listeners.sh")
 
 local COMMAND_FRACTION = 0.8 -- fraction of the request's timeout that a user's status command gets
 

@@ -9,8 +9,8 @@ local tables         = require "tables"
 
 local listeners = {}
 
-local ON_LINUX = shared_text.new(script_file "linux/sockets.sh" .. "\n" .. script_file "linux/listeners.sh" .. "\n"
-    .. script_file "linux/identify.sh")
+local ON_LINUX = shared_text.new(remote.LIMIT .. script_file "linux/sockets.sh" .. "\n"
+    .. script_file "linux/listeners.sh" .. "\n" .. script_file "linux/identify.sh")
 
 local TIMEOUT = 2 -- seconds
 

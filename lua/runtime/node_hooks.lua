@@ -8,7 +8,7 @@ local tables = require "tables"
 
 local node_hooks = {}
 
-local RUN = script_file "node_hook/run.sh"
+local RUN = remote.LIMIT .. script_file "node_hook/run.sh"
 
 local EVENTS = { "gain", "loss", "standby" }
 local STILL_RUNS = 4 -- an exit code of the script

@@ -5,7 +5,7 @@ local resource = require "resource"
 
 local requirements = {}
 
-local COMMAND = script_file "requirement/command.sh"
+local COMMAND = remote.LIMIT .. script_file "requirement/command.sh"
 local LINK    = script_file "requirement/link.sh"
 
 local function make_name(kind, word)

@@ -9,8 +9,8 @@ local tables      = require "tables"
 
 local sessions = {}
 
-local COUNT = shared_text.new(table.concat({ script_file "linux/sockets.sh", script_file "container/common.sh",
-    script_file "container/network.sh", script_file "probe/sessions.sh" }, "\n"))
+local COUNT = shared_text.new(table.concat({ remote.LIMIT, script_file "linux/sockets.sh",
+    script_file "container/common.sh", script_file "container/network.sh", script_file "probe/sessions.sh" }, "\n"))
 
 -- In seconds:
 local GRACE    = 4   -- the longest delay of a repair, unless the sessions are answered or idle

@@ -14,10 +14,11 @@ local tables       = require "tables"
 
 local witness = {}
 
-local CONNECT = shared_text.new(script_file "probe/handshake.sh" .. "\n" .. script_file "probe/connect.sh")
-local KNOCK   = script_file "probe/connect.sh"
+local CONNECT = shared_text.new(remote.LIMIT .. script_file "probe/handshake.sh" .. "\n"
+    .. script_file "probe/connect.sh")
+local KNOCK   = remote.LIMIT .. script_file "probe/connect.sh"
 local PAGE    = script_file "probe/page.sh"
-local SMTP    = script_file "probe/smtp.sh"
+local SMTP    = remote.LIMIT .. script_file "probe/smtp.sh"
 
 local WAIT = 2 -- seconds for a connection and its answer
 local KNOCK_WAIT = 0.25 -- seconds for a TCP handshake between two servers

@@ -14,9 +14,9 @@ autostart.TIMEOUT = 10
 
 local TRACK_EVERY = 60 -- seconds
 
-local IS_ENABLED = shared_text.new(table.concat({ script_file "systemd/boot.sh", script_file "container/common.sh",
-    script_file "permit/common.sh", script_file "linux/mounts.sh", script_file "permit/location.sh",
-    script_file "readiness/is_enabled.sh" }, "\n"))
+local IS_ENABLED = shared_text.new(table.concat({ remote.LIMIT, script_file "systemd/boot.sh",
+    script_file "container/common.sh", script_file "permit/common.sh", script_file "linux/mounts.sh",
+    script_file "permit/location.sh", script_file "readiness/is_enabled.sh" }, "\n"))
 
 --- Returns true if Baton can find out whether the resource starts at boot.
 ---@param r Resource

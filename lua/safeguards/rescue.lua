@@ -6,8 +6,8 @@ local stop_list   = require "stop_list"
 
 local rescue = {}
 
-local RUN        = shared_text.new(script_file "permit/common.sh" .. "\n" .. script_file "linux/mounts.sh" .. "\n"
-    .. script_file "rescue/run.sh")
+local RUN        = shared_text.new(remote.LIMIT .. script_file "permit/common.sh" .. "\n"
+    .. script_file "linux/mounts.sh" .. "\n" .. script_file "rescue/run.sh")
 local NEIGHBOURS = shared_text.new(script_file "linux/neighbours.pl")
 
 local START_TIMEOUT = 300 -- seconds

@@ -10,8 +10,8 @@ local watcher_linux = {}
 
 local USERS  = script_file "linux/share_users.sh" .. "\n"
 local COMMON = script_file "watcher/common.sh" .. "\n"
-local WATCH  = COMMON .. USERS .. signing.SCRIPT .. script_file "watcher/watch.sh"
-local ARM    = COMMON .. script_file "linux/mounts.sh" .. "\n" .. script_file "watcher/arm.sh"
+local WATCH  = COMMON .. remote.LIMIT .. USERS .. signing.SCRIPT .. script_file "watcher/watch.sh"
+local ARM    = COMMON .. remote.LIMIT .. script_file "linux/mounts.sh" .. "\n" .. script_file "watcher/arm.sh"
 local TIMER  = script_file "watcher/timer.pl"
 local REVOKE = script_file "watcher/revoke.sh"
 local RELAY  = USERS .. signing.SCRIPT .. script_file "watcher/relay.sh"

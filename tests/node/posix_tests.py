@@ -7,6 +7,7 @@ NODE = ROOT / 'core/live/node'
 PERL = NODE / 'reaper.pl', NODE / 'events.pl', ROOT / 'lua/scripts/linux/neighbours.pl'
 SCRIPT = ''.join(f'{file.stem}={shlex.quote(file.read_text())}\n' for file in PERL)
 SCRIPT += subprocess.check_output(NODE / 'posix/join', text=True)
+LIMIT = (ROOT / 'lua/scripts/linux/limit.sh').read_text()
 NOBODY = 65534
 
 
@@ -411,9 +412,54 @@ def test_the_fingerprint_of_all_units_ignores_logins(shell):
     assert prints[0] == prints[1] != prints[2], prints
 
 
+def run_limited(shell, seconds, *command, **options):
+    script = LIMIT + 'run_limited "$@"; code=$?; [ $code != $TIMED_OUT ] || echo timed out; exit $code'
+    path = f'env PATH=/run/{shell}:/usr/bin'
+    return connect(shell).request([path] + words('sh', '-c', script, 'sh', seconds, *command), **options)
+
+
+def test_a_time_limit_kills_all_descendants(shell):
+    for script in 'sleep 777 | cat', 'trap "" TERM; (sleep 777 &); sleep 777', 'kill -s STOP $$':
+        answer = run_limited(shell, '0.3', 'sh', '-c', script)
+        equal((answer.status, answer.out, answer.err), ('exited', b'timed out\n', b''))
+        wait_for(lambda: not sleepers())
+
+
+def test_a_time_limit_outlives_its_caller(shell):
+    inner = LIMIT + 'run_limited 1 sleep 777; exit'
+    equal(run_limited(shell, '0.3', 'sh', '-c', inner).out, b'timed out\n')
+    wait_for(lambda: not sleepers())
+
+
+def test_a_time_limit_leaves_a_punctual_program_alone(shell):
+    answer = run_limited(shell, '777', 'sh', '-c', 'cat; echo "$1" >&2; exit 3', 'sh', ' $a "b', input=b'in')
+    equal((answer.code, answer.out, answer.err, sleepers()), (3, b'in', b' $a "b\n', []))
+    for command, code in (['no-such-program'], 127), (['sh', '-c', 'kill -9 $$'], 137), (['sh', '-c', 'exit 137'], 137):
+        answer = run_limited(shell, '777', *command)
+        equal((answer.code, answer.out), (code, b''))
+    ignored = run_limited(shell, '777', 'grep', 'SigIgn', '/proc/self/status').out.split()[1]
+    equal(int(ignored, 16) >> signal.SIGINT - 1 & 1, 0)
+    daemon = run_limited(shell, '777', 'sh', '-c', 'sleep 778 >/dev/null 2>&1 & echo $!').out
+    assert Path(f'/proc/{int(daemon)}/cmdline').read_text()  # That of a zombie is empty.
+    os.kill(int(daemon), signal.SIGKILL)
+
+
+def test_a_time_limit_that_is_no_number_passes_nothing(shell):
+    equal(run_limited(shell, 'soon', 'sleep', '777').out, b'timed out\n')
+
+
+def test_a_query_of_mysql_that_hangs_or_is_killed_does_not_pass(shell):
+    client = Path('mariadb').absolute()
+    for script, code in ('echo 1', 0), ('sleep 777 | cat', 1), ('kill -9 $$', 127):
+        client.write_text(f'#!/bin/sh\n{script}\n')
+        client.chmod(0o755)
+        seconds = '0.3' if code == 1 else '30'
+        equal(run_library_script(shell, f'PATH={client.parent}:$PATH', 'probe/mysql.sh', seconds, 'x').code, code)
+
+
 def test_the_probes_of_a_share_and_a_disk_need_no_supervision(shell):
     def probe(script, *arguments, seconds='30'):
-        command = words('timeout', '-s', 'KILL', seconds, 'sh', '-c', script, 'sh', *arguments)
+        command = words('sh', '-c', LIMIT + 'run_limited "$@"', 'run_limited', seconds, 'sh', '-c', script, 'sh', *arguments)
         answer = session.request(['env BATON_TIMEOUT_MESSAGE=it hangs'] + command)
         return answer.code, answer.err.decode()
 
@@ -421,7 +467,7 @@ def test_the_probes_of_a_share_and_a_disk_need_no_supervision(shell):
     *parts, disk = ((ROOT / 'lua/scripts' / name).read_text()
                     for name in ('linux/mounts.sh', 'linux/share_users.sh', 'probe/share.sh', 'disk/write.sh'))
     share = ''.join(parts)
-    for script in share, disk:
+    for script in share, LIMIT + disk:
         equal((probe(script, '.', 'no'), os.listdir()), ((0, ''), []))
         code, error = probe(script, 'missing', 'no')
         assert code == 1 and error.startswith('missing: '), error
@@ -447,7 +493,7 @@ def test_the_probe_of_a_disk_warns_if_there_is_no_space_for_the_data(shell):
 
 
 def run_library_script(shell, stubs, name, *arguments):
-    script = stubs + '\n' + (ROOT / 'lua/scripts' / name).read_text()
+    script = LIMIT + stubs + '\n' + (ROOT / 'lua/scripts' / name).read_text()
     return connect(shell).request(words(f'/run/{shell}/sh', '-c', script, 'sh', *arguments))
 
 

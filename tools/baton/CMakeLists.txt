@@ -32,6 +32,7 @@ embed(wizard/connect/new_winrm.c BATON_NEW_SERVER_PS1 wizard/scripts/new_server.
 embed(wizard/connect/new_winrm.c BATON_NLB_CLUSTERS_PS1 ../../lua/scripts/nlb/clusters.ps1)
 embed(preflight/windows_check.c BATON_WINDOWS_CHECK_PS1 preflight/windows_check.ps1)
 embed(wizard/fence/new_fence.c BATON_WATCHER_COMMON_SH ../../lua/scripts/watcher/common.sh)
+embed(wizard/fence/new_fence.c BATON_LIMIT_SH ../../lua/scripts/linux/limit.sh)
 embed(wizard/fence/new_fence.c BATON_MOUNTS_SH ../../lua/scripts/linux/mounts.sh)
 embed(wizard/fence/new_fence.c BATON_WATCHER_ARM_SH ../../lua/scripts/watcher/arm.sh)
 embed(wizard/inspect/new_mail.c BATON_FIND_OWNER_SH ../../lua/scripts/remote/find_owner.sh)

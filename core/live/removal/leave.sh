@@ -1,4 +1,5 @@
 # shellcheck shell=sh
+# Follows linux/limit.sh.
 # Takes what permit.remove has left of the group $1 off this server, and leaves the service alone.
 # $2 is the prefix of the group's units, $3 the directory of the fencing tokens, and $4 the share if the group ends.
 # $5 is "last" if Baton has no other group here. $6 is an optional last script, with the arguments $7 and $8.
@@ -21,7 +22,7 @@ remove_leases='top=$(pwd -P)
     rm -rf "./$0" "./$0",*'
 if [ -n "$4" ]; then
     # shellcheck disable=SC2016
-    timeout -s KILL 10 find -H "$4" -maxdepth 3 -type d -name .baton-fence -prune -execdir sh -c '
+    run_limited 10 find -H "$4" -maxdepth 3 -type d -name .baton-fence -prune -execdir sh -c '
         as="setpriv --reuid $(stat -c %u "$1") --regid $(stat -c %g "$1") --clear-groups"
         $as sh -c "$2" "$0"
         $as rmdir "$1"' "$1" {} "$remove_leases" \; 2>/dev/null || :

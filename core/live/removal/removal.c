@@ -1,11 +1,13 @@
 #include "live/removal/removal.h"
 
 #include "base/embed.h"
+#include "base/text.h"
 
 #include <ctype.h>
 #include <event2/event.h>
 #include <stdlib.h>
 
+EMBED_TEXT(leave_limit_sh, BATON_LIMIT_SH);
 EMBED_TEXT(leave_sh, BATON_LEAVE_SH);
 EMBED_TEXT(leave_ps1, BATON_LEAVE_PS1);
 
@@ -71,6 +73,7 @@ static struct reply run_script(const struct removal *removal, int index, bool re
     const struct config_node *node = &group->node[index];
     const struct removal_node *plan = &removal->node[index];
     char *tokens = config_token_directory(removal->config, group, node);
+    char *script = text_format_alloc("%s%s", leave_limit_sh, leave_sh);
     char prefix[4 * GROUP_NAME_MAX];
     const char *share = removes_leases && group->share != NULL ? group->share : "";
     const char *const on_linux[] = {
@@ -78,7 +81,7 @@ static struct reply run_script(const struct removal *removal, int index, bool re
         "-n",
         "sh",
         "-c",
-        leave_sh,
+        script,
         "sh",
         group->name,
         prefix,
@@ -107,6 +110,7 @@ static struct reply run_script(const struct removal *removal, int index, bool re
     }
     world_start(removal->world, &request, on_script_done, &reply);
     await_reply(removal, &reply);
+    free(script);
     free(tokens);
     return reply;
 }

@@ -403,7 +403,7 @@ static bool is_foreign_program(const struct sim *sim, const struct world_request
 static int64_t find_time_limit_ms(const char *const *argv)
 {
     for (; argv[0] != NULL && argv[1] != NULL; argv++) {
-        if (strcmp(argv[0], "KILL") == 0) {
+        if (strcmp(argv[0], "run_limited") == 0) {
             return (int64_t)(strtod(argv[1], NULL) * 1000);
         }
     }

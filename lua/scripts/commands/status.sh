@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Follows unit.sh.
+# Follows linux/limit.sh and unit.sh.
 # Runs the status command, which exits with 0 if the resource runs and with 3 if not, and prints the state. The command
 # may hang together with the service, so it is killed after $status_timeout, which the status request sets.
 was_started() { [ -e "$outside" ] || [ -h "/run/systemd/units/invocation:$unit" ]; }
@@ -7,7 +7,7 @@ was_started() { [ -e "$outside" ] || [ -h "/run/systemd/units/invocation:$unit" 
 # Prints $1 and the command's output as one line, so that no line of that output is parsed as a state.
 print_with_output() { printf '%s\n' "$1${output:+: $output}" | paste -s -d ' ' -; }
 
-output=$(${status_timeout:+timeout -s KILL "$status_timeout"} sh -c "$line" 2>&1 </dev/null)
+output=$(${status_timeout:+run_limited "$status_timeout"} sh -c "$line" 2>&1 </dev/null)
 code=$?
 if unit_has_processes "$stop_unit"; then
     echo 'stopping job: the stop command runs'
@@ -16,7 +16,7 @@ elif [ $code = 0 ]; then
         true 2>/dev/null >"$outside"
     fi
     echo "running${fields:-}: the status command exits with 0"
-elif [ $code = 137 ]; then
+elif [ $code = "$TIMED_OUT" ]; then
     state=unknown
     if [ -e "$outside" ] || unit_has_processes "$unit"; then
         state='failed timed_out'

@@ -103,7 +103,7 @@ check_project() { # DIRECTORY
     for base in compose compose.override docker-compose docker-compose.override; do
         check_compose_files "$1/$base.yml" "$1/$base.yaml"
     done
-    resolved=$(timeout -s KILL 1 readlink -f -- "$1" 2>/dev/null)
+    resolved=$(run_limited 1 readlink -f -- "$1" 2>/dev/null)
     for path in "$1" "${resolved:-$1}"; do
         check_restart_policy "$(list_containers '{{.ID}}' --filter "label=$WORKING_DIR=$path")"
     done

@@ -36,7 +36,7 @@ run_compose() (
     else
         set -- "$runtime-compose" "$@"
     fi
-    exec ${limit:+timeout -s KILL $limit} "$@"
+    ${limit:+run_limited $limit} "$@"
 )
 
 # Sets $notes to a file in node.sh's private directory, or to nothing, and reads it: the uptime at which to ask
@@ -114,7 +114,7 @@ may_be_own() {
 
 # True if .env names a first Compose file that may be outside the directory.
 has_distant_file() {
-    $is_readable && timeout -s KILL 1 grep -Eqs '^[^#]*COMPOSE_FILE *= *["'\'']?([/$~]|[^:]*[.][.])' "$target/.env"
+    $is_readable && run_limited 1 grep -Eqs '^[^#]*COMPOSE_FILE *= *["'\'']?([/$~]|[^:]*[.][.])' "$target/.env"
 }
 
 # Sets $doubt if a container in $rest runs, and may be the project's. Sets $others to those that can't be.
@@ -141,7 +141,7 @@ END
 # shellcheck disable=SC2016  # for the inner shell
 probe_directory() {
     is_readable=true
-    resolved=$(timeout -s KILL 1 sh -c 'readlink -f -- "$1" && ls -- "$1/" >/dev/null' sh "$target") || is_readable=false
+    resolved=$(run_limited 1 sh -c 'readlink -f -- "$1" && ls -- "$1/" >/dev/null' sh "$target") || is_readable=false
     resolved=${resolved:-$target}
 } 2>/dev/null
 

@@ -7,8 +7,8 @@ BINDINGS='{{$pid := .State.Pid}}{{range $port, $all := .NetworkSettings.Ports}}{
 BINDINGS=$BINDINGS'{{println $pid $port (json .)}}{{end}}{{end}}'
 
 list_bindings() {
-    ids=$(timeout 1.5 "$runtime" ps --quiet) || return
-    [ -z "$ids" ] || timeout 1.5 "$runtime" inspect --format "$BINDINGS" $ids
+    ids=$(run_limited 1.5 "$runtime" ps --quiet) || return
+    [ -z "$ids" ] || run_limited 1.5 "$runtime" inspect --format "$BINDINGS" $ids
 } 2>/dev/null
 
 # find_inner_port PORT ADDRESSES: reads the bindings, and prints "PID PORT" of the container.

@@ -25,7 +25,7 @@ shift
 
 # A path may lead to a file server that hangs, which is no fault of this disk. A database that can't create its next log
 # file removes it again, and so leaves a few megabytes free.
-timeout -s KILL 2 stat -f -c '%b %a %S %T %n' -- "$@" 2>&1 | timeout 3 cat | awk -v count=$# '
+run_limited 2 stat -f -c '%b %a %S %T %n' -- "$@" 2>&1 | run_limited 3 cat | awk -v count=$# '
     /^[0-9]/ && $4 !~ /^(squashfs|isofs|erofs)$/ && $2 * $3 < 32 * 1048576 && $2 < $1 / 20 && full == "" {
         full = substr($0, index($0, " /") + 1)
     }

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2016,SC2154  # for perl; follows systemd/members.sh
+# shellcheck disable=SC2016,SC2154  # for perl; follows linux/limit.sh and systemd/members.sh
 # Starts trace.pl, which is on stdin, as the transient unit $2 for the units $1. When it ends, systemd removes its
 # output. $3 to $6 are its variables SHARES, DISKS, HARMLESS_READS and HARMLESS_WRITES. Prints "tracing", or why this
 # server can't be traced at all. Fails after any other error.
@@ -16,7 +16,7 @@ for name in $1; do
     members="$members$seen
 "
 done
-resolve() { printf '%s' "$1" | xargs -r -d '\n' timeout 10 readlink -m; }
+resolve() { printf '%s' "$1" | run_limited 10 xargs -r -d '\n' readlink -m; }
 shares=$(resolve "$3") && disks=$(resolve "$4") || exit
 # shellcheck disable=SC2086  # a list
 environment_files=$([ -z "$members" ] || systemctl show --value -p EnvironmentFiles -- $members) || exit
@@ -27,7 +27,7 @@ if error=$(systemd-run --quiet --collect --unit="$2" --description='Observe the 
     -p Type=forking -p RuntimeDirectory="$2" -p RuntimeDirectoryMode=0700 \
     --setenv=SCRIPT="$script" --setenv=LOG="/run/$2/log" --setenv=UNITS="$members" \
     --setenv=SHARES="$shares" --setenv=DISKS="$disks" --setenv=HARMLESS_READS="$5" --setenv=HARMLESS_WRITES="$6" \
-    --setenv=ENVIRONMENT_FILES="$environment_files" \
+    --setenv=ENVIRONMENT_FILES="$environment_files" --setenv=LIMIT_FUNCTION="$LIMIT_FUNCTION" \
     perl -e 'eval $$ENV{SCRIPT}; die $$@' 2>&1); then
     echo tracing
     exit 0

@@ -63,11 +63,11 @@ sub find_linked {
         my @tops = grep { (stat)[0] == (stat $directory)[0] } reverse '/', list_ancestors("$directory/");
         my $seconds = $ends > time ? $ends - time : 1;
         next if !@tops;
-        open my $find, '-|', 'timeout', $seconds, 'find', @tops[0, @tops > 1, -1], '-xdev', '-inum', $inode =~ s/.*://r,
-            '-print0', '-quit' or die "find: $!\n";
+        open my $find, '-|', 'sh', '-c', $ENV{LIMIT_FUNCTION} . '; run_limited "$@"', 'sh', $seconds,
+            'find', @tops[0, @tops > 1, -1], '-xdev', '-inum', $inode =~ s/.*://r, '-print0', '-quit' or die "find: $!\n";
         my $path = join('', <$find>) =~ s/\0//r;
         close $find;
-        if ($? >> 8 == 124) {
+        if ($? >> 8 == $ENV{TIMED_OUT}) {
             push @gaps, 'a file that the service has written has a new name that was not found in time';
             last;
         }

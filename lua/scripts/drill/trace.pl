@@ -532,7 +532,7 @@ sub finish {
 }
 
 # An event names no link, but a renewed certificate changes only the link. So %links has them by their target's inode.
-for my $link (split /\0/, `timeout 10 find /etc -type l -xtype f -print0`) {
+for my $link (split /\0/, `$ENV{LIMIT_FUNCTION}; run_limited 10 find /etc -type l -xtype f -print0`) {
     push @{$links{get_inode(stat $link)}}, $link;
 }
 

@@ -23,13 +23,13 @@ list_disk_users() {
         [ -n "$path" ] || continue
         find_mount "$path" || continue
         if [ -n "$mount_rest" ]; then # It may be a link. is_mount_point would trigger an automount of the disk.
-            path=$(timeout -s KILL 2 readlink -f -- "${path%/}") || continue
+            path=$(run_limited 2 readlink -f -- "${path%/}") || continue
             find_mount "$path" || continue
             [ -z "$mount_rest" ] || continue
         fi
         path=$mount_target
         pattern=$(printf '%s\n' "$path" | sed 's/[][*?\]/\\&/g')
         find /proc/[0-9]*/fd /proc/[0-9]*/cwd \( -lname "$pattern" -o -lname "$pattern/*" \)
-        timeout -s KILL 2 grep -lF " $path/" /proc/[0-9]*/maps # A process that hangs in a page fault blocks this.
+        run_limited 2 grep -lF " $path/" /proc/[0-9]*/maps # A process that hangs in a page fault blocks this.
     done 2>/dev/null | cut -d / -f 1-3 | sort -nu -t / -k 3 | prefix_units
 }

@@ -75,7 +75,7 @@ find_container() {
 
 # Adds the real paths to $data, because the kernel shows no symbolic links. Fails if the storage hangs.
 resolve_data() {
-    resolved=$(printf %s "$data" | tr '\n' '\0' | timeout -s KILL 1 xargs -0 readlink -m --) || return
+    resolved=$(printf %s "$data" | tr '\n' '\0' | run_limited 1 xargs -0 readlink -m --) || return
     data=$(printf '%s\n' "$data" "$resolved" | sort -u)
 } 2>/dev/null
 
@@ -122,7 +122,7 @@ judge_process() {
     [ -n "$used" ] || return 0
     owners=$uid
     if [ $role = candidate ]; then
-        owners=$(printf %s "$used" | tr '\n' '\0' | timeout -s KILL 1 xargs -0 stat -c %u --)
+        owners=$(printf %s "$used" | tr '\n' '\0' | run_limited 1 xargs -0 stat -c %u --)
     fi
     if echo "$owners" | grep -qx "$uid"; then
         verdict=own

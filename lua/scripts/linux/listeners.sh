@@ -47,7 +47,7 @@ list_recorded() {
 list_holders() {
     {
         echo "$sockets"
-        ${2:+timeout "$2"} find /proc/[0-9]*/fd -lname 'socket:*' -printf '%l %h\n'
+        ${2:+run_limited "$2"} find /proc/[0-9]*/fd -lname 'socket:*' -printf '%l %h\n'
     } | awk -F '[ /]' -v uid="$1" '
         $1 == uid { wanted["socket:[" $2 "]"] }
         $1 in wanted && $4 != 1 && !seen[$4]++ { print $4 }'
@@ -58,7 +58,7 @@ is_relevant() {
     case " * 0.0.0.0 :: 127.0.0.1 ::1 $addresses " in *" $address "*) return 0 ;; esac
     # $addresses may have a host name, or another spelling of an IPv6 address.
     # shellcheck disable=SC2086
-    timeout 1 getent ahosts $addresses | cut -d ' ' -f 1 | grep -Fxq -- "$address" ||
+    run_limited 1 getent ahosts $addresses | cut -d ' ' -f 1 | grep -Fxq -- "$address" ||
         printf '%s\n' "$socket_group" | grep -Eq '/(session-[^/]*[.]scope|(sshd?|crond?)(@[^/]*)?[.]service)$'
 }
 

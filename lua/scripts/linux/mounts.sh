@@ -15,7 +15,7 @@
 #                         the table says nothing about which mount is on top, so this follows the IDs of the parents.
 #
 # These follow links, and trigger an automount. They fail with 1 if the path is missing or stale. Without SECONDS, the
-# caller needs a time limit of its own:
+# caller needs a time limit of its own. With SECONDS, it needs limit.sh:
 #
 #   resolve_mount PATH [SECONDS]     like find_mount
 #   is_mount_point PATH [SECONDS]    the same, but also fails with 1 if the path is not a mount point
@@ -96,7 +96,7 @@ resolve_mount() {
     cd -P -- "$1" && pwd -P && exit
     [ -e "$1" ] && exec readlink -f -- "$1"'
     if [ -n "$2" ]; then
-        mount_row=$(timeout -s KILL "$2" sh -c "$3" sh "$1")
+        mount_row=$(run_limited "$2" sh -c "$3" sh "$1")
     else
         mount_row=$(eval "$3")
     fi

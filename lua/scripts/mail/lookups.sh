@@ -13,9 +13,9 @@ look_up() { # KEY SETTING…
         ldap:* | memcache:* | mongodb:* | mysql:* | nis:* | nisplus:* | pgsql:* | socketmap:* | tcp:*) ;;
         *) continue ;;
         esac
-        errors=$(timeout 4 postmap -c "$postfix_config" -q "$key" "$table" 2>&1 >/dev/null)
+        errors=$(run_limited 4 postmap -c "$postfix_config" -q "$key" "$table" 2>&1 >/dev/null)
         case $?:$errors in
-        124:* | *'query error'*)
+        "$TIMED_OUT":* | *'query error'*)
             printf '%s\n' "$table"
             exit 5
             ;;

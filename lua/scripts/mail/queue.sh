@@ -51,7 +51,7 @@ pick_own_domains() {
         *\{) ;;
         *:*)
             find_owner "/${word##*:}"
-            printf '%s\n' "$domains" | $as_owner timeout 3 postmap -c "$postfix_config" -q - "${word#proxy:}" 2>/dev/null | cut -f 1
+            printf '%s\n' "$domains" | run_limited 3 $as_owner postmap -c "$postfix_config" -q - "${word#proxy:}" 2>/dev/null | cut -f 1
             ;;
         *) printf '%s\n' "$word" ;;
         esac

@@ -7,14 +7,14 @@
 list_delivered() {
     {
         tail -q -n 5000 /var/log/mail.log /var/log/maillog
-        timeout 10 journalctl -q -n 5000 -o cat -t postfix/local -t postfix/virtual -t postfix/lmtp -t postfix/pipe
+        run_limited 10 journalctl -q -n 5000 -o cat -t postfix/local -t postfix/virtual -t postfix/lmtp -t postfix/pipe
     } 2>/dev/null | grep -aE ' relay=(local|virtual|dovecot|[^ ,]*\[private/).* status=sent ' |
         sed -nE 's/^[^<]*: to=<([^+>@]*)[^>@]*(@[^>]*)>, .*/\1\2/p' | sort | uniq -c | sort -k 1,1rn | awk '{ print $2 }'
 }
 
 list_stored() {
     base=$(read_setting virtual_mailbox_base)
-    [ -z "$base" ] || timeout 10 find "$base/" -mindepth 2 -maxdepth 2 -type d -printf '%P\n' 2>/dev/null |
+    [ -z "$base" ] || run_limited 10 find "$base/" -mindepth 2 -maxdepth 2 -type d -printf '%P\n' 2>/dev/null |
         awk -F / '{ print $2 "@" $1 }'
 }
 
@@ -31,13 +31,13 @@ list_local() {
 }
 
 list_listed() { list_virtual_mailboxes | cut -f1 | sort; }
-list_logins() { [ -z "$dovecot_config" ] || timeout 10 doveadm -c "$dovecot_config" user '*' 2>/dev/null; }
+list_logins() { [ -z "$dovecot_config" ] || run_limited 10 doveadm -c "$dovecot_config" user '*' 2>/dev/null; }
 
 is_listed() { # KEY SETTING: the setting has the key, or one of its tables does
     for item in $(list_words "$2"); do
         case $item in
         "$1") return 0 ;;
-        *:*) ! timeout 4 postmap -c "$postfix_config" -q "$1" "${item#proxy:}" >/dev/null 2>&1 || return 0 ;;
+        *:*) ! run_limited 4 postmap -c "$postfix_config" -q "$1" "${item#proxy:}" >/dev/null 2>&1 || return 0 ;;
         esac
     done
     return 1

@@ -19,8 +19,10 @@ run_line() { # VARIABLE=VALUE…
     ' ef bb bf') echo "$program begins with a byte order mark (BOM); save it as UTF-8 without BOM" ;;
     ' ff fe'* | ' fe ff'* | ' 23 00'* | ' 00 23'*) echo "$program is saved as UTF-16; save it as UTF-8 without BOM" ;;
     *)
-        env "$@" BATON_EVENT="$event" timeout -s KILL 60 sh -c "$line"
-        return
+        run_limited 60 env "$@" BATON_EVENT="$event" sh -c "$line"
+        code=$?
+        [ $code != "$TIMED_OUT" ] || echo 'timed out after 60 s'
+        return $code
         ;;
     esac
     return 126

@@ -1,19 +1,22 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2034  # follows commands/unit.sh, and another script follows
+# shellcheck disable=SC2034  # follows linux/limit.sh and commands/unit.sh, and another script follows
 # Runs the actions of the OCF agent $3, one at a time. $2 is its environment, as shell code in base64: many agents look
 # for their daemon with `pkill -f`, and would hit any process that has their parameters among its arguments. $4 is the
 # awk program meta_data.awk. $5 is the interval of the monitor action, or 0. $6 is a hash of $2.
 #
 # The files in $state last until the next boot:
 #   lock, action   the lock is held while the action runs
+#   group          the process group of the last action
 #   meta           the output of meta_data.awk
 #   result         the last monitor action: "CODE BEGAN ENDED PID…" with uptimes, and a line with the reason
 #   mark           "started": the resource was started or seen running; "idle": it was not, and a stop has run; or empty
 #
 # The exit codes of an agent: 0 success, 2 invalid arguments, 3 not implemented, 5 not installed, 6 not configured,
-# 7 not running, 8 promoted, 9 failed while promoted, 190 and 191 degraded. 137 means that the action has timed out.
+# 7 not running, 8 promoted, 9 failed while promoted, 190 and 191 degraded.
 environment=$2 agent=$3 parser=$4 configured_interval=$5 state=/run/baton-ocf/$1.${6:?}
 MONITOR_STOPPED_EVERY=60 # seconds
+# shellcheck disable=SC2016  # for the shell that becomes the agent
+NOTE_GROUP='read -r _ _ _ _ group _ </proc/self/stat; echo "$group" >"$0"; exec "$@"'
 
 read_clock() { IFS=. read -r now _ </proc/uptime; }
 
@@ -50,18 +53,18 @@ format_line() {
         line="export OCF_ROOT=${agent%/resource.d/*}" # Some agents would check their parameters.
     fi
     line="cd /; umask 022; $line; export OCF_RESKEY_CRM_meta_name=$1"
-    line="$line OCF_RESKEY_CRM_meta_timeout=${2}000 OCF_RESKEY_CRM_meta_interval=$(($3 * 1000)); exec ${4:-} $agent $1"
+    line="$line OCF_RESKEY_CRM_meta_timeout=${2}000 OCF_RESKEY_CRM_meta_interval=$(($3 * 1000)); ${4:-exec} $agent $1"
 }
 
 # run_action ACTION SECONDS INTERVAL [PREFIX]: sets $code, and leaves the output in a file.
 # batond's own unit hides devices and mounts, so a local node runs the action in a transient unit.
 run_action() {
-    limit="timeout -s KILL $2" action_unit=${unit%.service}:$1-$$.service code=1
+    limit=$2 action_unit=${unit%.service}:$1-$$.service code=1
     if [ "$1" = stop ]; then
-        limit="timeout -s KILL $(($2 + 2))" action_unit=$stop_unit
+        limit=$(($2 + 2)) action_unit=$stop_unit
     fi
-    format_line "$1" "$2" "$3" "$limit ${4:-}"
-    line="($line) </dev/null >$state/output 2>&1 & echo \$! >$state/pid; wait \$!; echo \$? >$state/code"
+    format_line "$1" "$2" "$3" "run_limited $limit sh -c '$NOTE_GROUP' $state/group ${4:-}"
+    line="$LIMIT_FUNCTION; ($line) </dev/null >$state/output 2>&1; echo \$? >$state/code"
     : >"$state/code"
     # shellcheck disable=SC3013  # dash, bash and BusyBox have -ef
     if ! $systemd || [ /proc/self/ns/mnt -ef /proc/1/ns/mnt ]; then
@@ -83,7 +86,7 @@ read_reason() {
         esac
     done <"$state/output"
     reason=${reason:-$last}
-    if [ "$code" = 137 ]; then
+    if [ "$code" = "$TIMED_OUT" ]; then
         reason="the action timed out${reason:+; $reason}"
     fi
 }
@@ -162,7 +165,7 @@ lock_agent() {
         read -r action <"$state/action"
         case $1:$action in
         start:monitor | start:validate-all | stop:monitor | stop:validate-all)
-            read -r pid <"$state/pid" && kill -KILL "-$pid"
+            read -r group <"$state/group" && kill -KILL "-$group"
             ;;
         esac 2>/dev/null
     done
@@ -203,7 +206,7 @@ print_result() {
     fi
     if [ "$code" = 0 ]; then
         word=running detail='monitor exits with 0'
-    elif [ "$code" = 137 ] && [ "$mark" = started ]; then
+    elif [ "$code" = "$TIMED_OUT" ] && [ "$mark" = started ]; then
         word='failed timed_out'
     elif [ "$code" = 7 ] && unit_has_processes "$unit"; then
         word='failed crashed' detail="the monitor action reports that it is not running, but $left"
@@ -211,7 +214,7 @@ print_result() {
         word='stopped crashed' detail='the monitor action reports that it is no longer running'
     elif [ "$mark" = started ] || unit_has_processes "$unit"; then
         word=failed
-    elif [ "$code" -gt 128 ]; then # The action has timed out, or was killed.
+    elif [ "$code" = "$TIMED_OUT" ] || [ "$code" -gt 128 ]; then # A signal has killed the action.
         word=unknown
     elif [ -n "$problem" ]; then
         word='stopped unready' detail=$problem

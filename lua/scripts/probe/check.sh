@@ -13,7 +13,7 @@ case $status:$error in
 esac
 shift
 if [ $# -gt 1 ]; then
-    error=$(timeout "$@" 2>&1 3>&-)
+    error=$(run_limited "$@" 2>&1 3>&-)
     if [ $? = 75 ]; then
         printf '%s\n' "$error" >&2
         exit 75

@@ -5,7 +5,7 @@
 # of this machine, such as a lack of ports, gives 6. Ends the session with the command $7, if that is not empty, in the
 # background: a mail server may take seconds to complete its greeting, and penalises a client that speaks earlier.
 # Exits with 75 if the answer begins with $8, if that is not empty.
-output=$(timeout "$6" bash -c '
+output=$(run_limited "$6" bash -c '
     say_goodbye() {
         line=$answer SECONDS=0
         while ((SECONDS < 10)) && IFS= read -r -t 10 -n 1000 rest; do
@@ -37,13 +37,13 @@ case $?:$output in
     echo 'the service is full, and refuses new clients' >&2
     exit 75
     ;;
-124: | *'No route to host' | *'Network is unreachable') exit 4 ;;
-124:*)
+"$TIMED_OUT": | *'No route to host' | *'Network is unreachable') exit 4 ;;
+"$TIMED_OUT":*)
     echo "no answer within $6 s" >&2
     exit 5
     ;;
 127:*)
-    echo 'bash or timeout is not installed' >&2
+    echo 'bash is not installed' >&2
     exit 127
     ;;
 *:connected*)

@@ -8,6 +8,6 @@ parse_sockets | while read -r _ _ queue backlog _ _ _ port address; do
     if [ "$queue" = 0 ] && [ "$backlog" -gt 1 ]; then
         ports="${ports%% "$port" *} ${ports##* "$port" }"
         [ "$address" != '*' ] || address=127.0.0.1
-        timeout 1 bash -c 'exec 3<>"/dev/tcp/$0/$1"' "$address" "$port"
+        run_limited 1 bash -c 'exec 3<>"/dev/tcp/$0/$1"' "$address" "$port"
     fi
 done

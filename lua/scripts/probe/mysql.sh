@@ -7,11 +7,15 @@ if ! client=$(command -v mariadb || command -v mysql); then
     exit 127
 fi
 # With local-infile, the server could ask the client for any file.
-answer=$(timeout -s KILL "$1" "$client" --host=localhost --local-infile=0 --connect-timeout=3600 --batch \
+answer=$(run_limited "$1" "$client" --host=localhost --local-infile=0 --connect-timeout=3600 --batch \
     --skip-column-names --execute="SHOW STATUS LIKE 'Threads_connected'; SELECT @@max_connections" 2>&1)
-if [ $? = 137 ]; then
+code=$?
+if [ $code = "$TIMED_OUT" ]; then
     echo "no answer to a query within $1 s" >&2
     exit 1
+elif [ $code -gt "$TIMED_OUT" ]; then
+    echo "$client could not run, or was killed, so $2" >&2
+    exit 127
 fi
 # The administrator gets one connection beyond the limit.
 if printf '%s\n' "$answer" | awk '$1 == "Threads_connected" { used = $2 }

@@ -24,7 +24,7 @@ for program in /usr/lib/postgresql/*/bin/psql /usr/pgsql-*/bin/psql psql; do
     [ ! -x "$program" ] || break
 done
 # This login may use a reserved slot, so it counts the others. reserved_connections is new in version 16.
-answer=$(timeout 3 "$program" --no-psqlrc --no-password --no-align --tuples-only --host="$1" --port="$2" \
+answer=$(run_limited 3 "$program" --no-psqlrc --no-password --no-align --tuples-only --host="$1" --port="$2" \
     --dbname=postgres --command="SELECT 'free ' || current_setting('max_connections')::int
         - current_setting('superuser_reserved_connections')::int
         - coalesce(current_setting('reserved_connections', true)::int, 0) - count(*)
@@ -33,7 +33,7 @@ status=$?
 case $status:$answer in
 0:*'free '[1-9]*) exit 0 ;;
 0:*'free '[0-]* | 2:*'too many clients already'*) report_full ;;
-124:*) answer='no answer within 3 s' ;;
+"$TIMED_OUT":*) answer='no answer within 3 s' ;;
 2:*)
     "${program%psql}pg_isready" --quiet --host="$1" --port="$2" --dbname=postgres 2>/dev/null
     if [ $? = 1 ]; then

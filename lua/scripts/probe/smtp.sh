@@ -2,7 +2,7 @@
 # shellcheck disable=SC2016  # for bash
 # Offers the SMTP server on the port $2 of the address $1 a mail for $3, and sends none. Prints the first reply that is
 # no success. $4 is this node's name for HELO, and $5 the command that ends the session.
-timeout 5 bash -c '
+run_limited 5 bash -c '
     goodbye=$4
     trap "" PIPE
     expect_success() {

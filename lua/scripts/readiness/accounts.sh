@@ -28,7 +28,7 @@ for unit in $units; do
     done
     for path in $(systemctl show --value -p ControlGroup -- $seen); do
         if [ -z "$owners" ]; then
-            owners=$(timeout -s KILL 5 find -H "$@" -maxdepth 3 -printf 'user=%U\ngroup=%G\n' 2>/dev/null | sort -u | xargs)
+            owners=$(run_limited 5 find -H "$@" -maxdepth 3 -printf 'user=%U\ngroup=%G\n' 2>/dev/null | sort -u | xargs)
         fi
         for account in $(list_process_accounts "$path"); do
             if is_in "$account" "$owners"; then

@@ -11,7 +11,7 @@ for program in openssl bash; do
         exit 1
     fi
 done
-session=$(timeout 8 bash -c '
+session=$(run_limited 8 bash -c '
     host=$0 port=$1 greeting=$2 goodbye=$3
     shift 3
     trap "" PIPE

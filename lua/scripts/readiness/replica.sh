@@ -3,7 +3,7 @@
 case $1 in
 mariadb* | mysql*)
     client=$(command -v mariadb || command -v mysql) || exit 3
-    answer=$(timeout 10 "$client" --host=localhost --local-infile=0 --batch --skip-column-names \
+    answer=$(run_limited 10 "$client" --host=localhost --local-infile=0 --batch --skip-column-names \
         --execute='SELECT @@read_only' 2>/dev/null) || exit 3
     case $answer in 1 | ON) echo 'read_only is set' ;; esac
     exit 0

@@ -51,7 +51,7 @@ check_share() {
     if [ "$2" = yes ] && ! is_mount_point "$1" 10; then
         fail "$1 is not mounted, or does not answer. Nothing was started. Mount it, and repeat this command"
     fi
-    timeout 10 stat -f "$1/." >/dev/null || fail "$1 does not answer. Nothing was started. Repair it, and repeat this command"
+    run_limited 10 stat -f "$1/." >/dev/null || fail "$1 does not answer. Nothing was started. Repair it, and repeat this command"
 }
 
 # add_address CIDR INTERFACE LABEL

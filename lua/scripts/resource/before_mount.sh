@@ -23,10 +23,10 @@ fi
 # A trial in a mount namespace of its own. A stale mount protects the directory below it, until a new one can be had.
 TRIAL='[ "$2" != stale ] || umount --lazy --no-canonicalize -- "$1"; mount -- "$1" && umount --lazy -- "$1"'
 if findmnt --fstab --mountpoint "$share" >/dev/null 2>&1 && unshare --mount true 2>/dev/null; then
-    error=$(timeout 8 unshare --mount sh -c "$TRIAL" sh "$share" "$state" 2>&1 </dev/null)
+    error=$(run_limited 8 unshare --mount sh -c "$TRIAL" sh "$share" "$state" 2>&1 </dev/null)
     case $? in
     0) ;;
-    124) echo 'obstacle the file server does not answer' ;;
+    "$TIMED_OUT") echo 'obstacle the file server does not answer' ;;
     # The error follows any notices of mount.nfs, and precedes the indented hint of mount.
     *) printf 'obstacle %s\n' "$(printf '%s\n' "${error:-mount failed}" | grep -v '^ ' | tail -n 1)" ;;
     esac

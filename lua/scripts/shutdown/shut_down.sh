@@ -19,7 +19,7 @@ if sh ./stop ports; then
     rm -f "$watcher/grant"
     case $jobs in
     *soft-reboot*) ;; # A soft reboot keeps the ID of the boot.
-    *) [ ! -e note ] || timeout -s KILL 5 sh ./note ;;
+    *) [ ! -e note ] || run_limited 5 sh ./note ;;
     esac
 fi
 for _ in $(seq 100); do
@@ -30,5 +30,5 @@ for _ in $(seq 100); do
 done
 for _ in $(seq 120); do
     sleep 1
-    timeout 5 baton status --json "$group" 2>/dev/null | grep -q '"move": *{' || break
+    run_limited 5 baton status --json "$group" 2>/dev/null | grep -q '"move": *{' || break
 done

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Follows common.sh and linux/mounts.sh.
+# Follows common.sh, linux/limit.sh and linux/mounts.sh.
 # Starts the self-fencing watcher, or gives the running one a newer grant. $2 to $5 are as in watch.sh, $6 is the prefix
 # of the unit names, $7 the share, $8 the text of watch.sh, $9 that of timer.pl, and $10 that of
 # linux/share_users.sh. A trial grant has 16 digits, and gets its directory but no watcher.
@@ -10,7 +10,7 @@ check_node() {
     [ -d /run/systemd/system ] || fail 'the node does not run systemd'
     [ -e /proc/sysrq-trigger ] || fail "the kernel can't reset itself: there is no /proc/sysrq-trigger"
     [ -w /proc/sysrq-trigger ] || fail 'the watcher needs root: log in as root, or set sudo to true'
-    for tool in flock ip perl systemd-run timeout; do
+    for tool in flock ip perl setsid systemd-run; do
         command -v $tool >/dev/null || fail "$tool is not installed"
     done
 }
@@ -49,13 +49,13 @@ create_grant() {
                 rm -rf "./$old" || :
             fi
         done 2>/dev/null'
-    found=$(timeout -s KILL 10 sh -c "$share_users"'
+    found=$(run_limited 10 sh -c "$share_users"'
         find_fence_path "$1" create >&2 || exit
         run_in "${path%/*/*}" "$2" "${1##*/.baton-fence/}" "$3" >&2 || exit
         printf %s "$as|$path"' sh "$directory" "$create" "$grant")
     case $? in
     0) ;;
-    137) fail "$share hangs" ;;
+    "$TIMED_OUT") fail "$share hangs" ;;
     *) exit 1 ;;
     esac
     as=${found%%|*} directory=${found#*|}
@@ -66,7 +66,7 @@ create_grant() {
 # shellcheck disable=SC2016  # for the inner shell
 is_lease_protected() {
     case ,$mount_options, in *,noperm,*) return 1 ;; esac
-    timeout -s KILL 5 sh -c '
+    run_limited 5 sh -c '
         cd -P -- "$1" || exit
         [ -n "$(find . -maxdepth 0 -user 0 ! -perm /022)" ] || exit
         [ -e .baton-fence ] || exec test -w .

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2016,SC2034  # follows common.sh, linux/share_users.sh and linux/sign.sh
+# shellcheck disable=SC2016,SC2034  # follows common.sh, linux/limit.sh, linux/share_users.sh and linux/sign.sh
 # Renews the lease, and prints the deadline for timer.pl. The arguments are the group, the node's directory on the share, the
 # first grant, the lease and the watchdog interval in seconds, and the stop script of shutdown.lua. $AS is the command
 # prefix for the share. The controller waits for the lease and the watchdog interval, so the deadline is $grace after the
@@ -68,8 +68,8 @@ stop_resources() {
 stop_and_disarm() {
     echo "the grant is revoked: stopping the resources of $group"
     read_lease
-    half_seconds=$((left / 200)).$((left / 20 % 10))1 # never 0, which would disable the timeout
-    if ! stop_resources timeout -s KILL "$half_seconds" sh "$stop_list" stop; then
+    half_seconds=$((left / 200)).$((left / 20 % 10))
+    if ! stop_resources run_limited "$half_seconds" sh "$stop_list" stop; then
         until stop_resources sh "$stop_list" kill; do
             sleep_centiseconds 20
             if ! holds_grant "$1" && rm -f "$state/stopping"; then

@@ -12,7 +12,7 @@ lab_guard "${LAB_QUICK[@]}"
 is_seen_without_root() {
     local script
     lab_on server01 systemd-run --unit started-by-root sleep 60
-    script=$(cat "$LAB_ROOT"/lua/scripts/{linux/cgroup,commands/unit,commands/status}.sh)
+    script=$(cat "$LAB_ROOT"/lua/scripts/{linux/limit,linux/cgroup,commands/unit,commands/status}.sh)
     lab_on server01 runuser -u nobody -- sh -c "$script" sh started-by-root 'exit 3' | grep '^failed.* is left'
 }
 check "a login without root does not take root's instance for stopped" is_seen_without_root

@@ -34,7 +34,7 @@ run_program() { BATON_SETTINGS="program = $hook" "$root/hooks/lib/run-program"; 
 run_on_node() { # LINE
     local again=again code
     for _ in {1..100}; do
-        BATON_RUNTIME=$work sh "$root/lua/scripts/node_hook/run.sh" files gain "$1" $again
+        BATON_RUNTIME=$work sh -c "$(cat "$root"/lua/scripts/{linux/limit,node_hook/run}.sh)" sh files gain "$1" $again
         code=$? again=once
         [ $code = 4 ] || return $code
         sleep 0.1

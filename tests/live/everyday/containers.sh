@@ -18,13 +18,13 @@ check "preflight passes" lab_preflight_passes
 
 lab_load scripts
 count_sessions() { # PORT
-    run_scripts "linux/sockets.sh container/common.sh container/network.sh probe/sessions.sh" "$1" "" redis "$LAB_FLOATING"
+    run_scripts "linux/limit.sh linux/sockets.sh container/common.sh container/network.sh probe/sessions.sh" "$1" "" redis "$LAB_FLOATING"
 }
 has_session() { count_sessions 6379 | grep -E '^open=[1-9].* answered=[0-9] '; }
 lab_exec client bash -c "exec 3<>/dev/tcp/$LAB_FLOATING/6379; while echo PING >&3; do read -r <&3; sleep 0.5; done" &
 check "a session in the container's network is counted" wait_for 30 has_session
 check "... but not for a port that the container does not publish" not count_sessions 6380
-SCRIPT_SETTINGS='timeout() { return 124; }' check "a runtime that is too slow is reported" eval 'count_sessions 6379 | grep -x blind=1'
+SCRIPT_SETTINGS='setsid() { return 137; }' check "a runtime that is too slow is reported" eval 'count_sessions 6379 | grep -x blind=1'
 SCRIPT_SETTINGS='nsenter() { return 1; }' check "a network that can't be entered gives no count" not count_sessions 6379
 
 check "a restart by hand works" on server01 "cd /opt/app; $runtime-compose restart"

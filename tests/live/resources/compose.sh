@@ -27,7 +27,7 @@ if [ "$variant" = docker-2 ]; then
 fi
 
 prepare() { on server01 "$1" >"$LAB_DIR/prepared" 2>&1 || lab_broken "can't run $1: $(tail -n 3 "$LAB_DIR/prepared")"; }
-baton() { run_scripts 'linux/packages.sh container/common.sh container/status.sh container/control.sh' "$1" "$runtime" "$2"; }
+baton() { run_scripts 'linux/limit.sh linux/packages.sh container/common.sh container/status.sh container/control.sh' "$1" "$runtime" "$2"; }
 is() { # STATE DIRECTORY
     local line
     line=$(baton status "$2")

@@ -10,7 +10,7 @@ lab_machines
 # shellcheck disable=SC2034  # for the lab: this test has no client
 LAB_OBSERVERS=''
 lab_check_promises() { :; }
-functions=$(cd "$LAB_ROOT" && cat lua/scripts/linux/mounts.sh tools/baton/wizard/scripts/{disk_mark,new_server}.sh)
+functions=$(cd "$LAB_ROOT" && cat lua/scripts/linux/{limit,mounts}.sh tools/baton/wizard/scripts/{disk_mark,new_server}.sh)
 
 on() { lab_on "$1" sh -ec "$2" </dev/null; }
 call() { printf '%s\n' "$functions" "$2" | lab_on "$1" sh | grep . || :; } # SERVER COMMAND

@@ -7,8 +7,8 @@
 lab_enter systemd "$@"
 lab_up records
 lab_each groups_install && lab_serve_on server01 || lab_broken "can't install the services"
-# The disk and share probes run under `timeout`, and a full status check calls `systemctl show`.
-for program in timeout systemctl; do
+# The disk and share probes run under `setsid`, and a full status check calls `systemctl show`.
+for program in setsid systemctl; do
     lab_write server02 /usr/local/bin/$program 755 <<END
 #!/bin/sh
 for last; do case \$last in show | /var/tmp | $LAB_SHARE) echo "\$last" >>/tmp/calls ;; esac; done

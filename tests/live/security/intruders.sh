@@ -76,7 +76,7 @@ open(\"/proc/self/comm\", \"w\").write(\"\\\",pid=1,fd=0\\n\")
 listener = socket.create_server((\"127.0.0.1\", 7001))
 time.sleep(600)"'
 is_impostor_found() {
-    lab_on server02 sh -c "$(cat "$LAB_ROOT"/lua/scripts/linux/{sockets,listeners,identify}.sh)" sh 7001 127.0.0.1 '' '' identify </dev/null |
+    lab_on server02 sh -c "$(cat "$LAB_ROOT"/lua/scripts/linux/{limit,sockets,listeners,identify}.sh)" sh 7001 127.0.0.1 '' '' identify </dev/null |
         grep -x "running other: pid $(on server02 'systemctl show --value -p MainPID impostor') (pid1fd0)"
 }
 check "a listener can't name another process" wait_for 20 is_impostor_found

@@ -31,7 +31,7 @@ is_victim_intact() { [ -d "$victim/mail/a/$GRANT/alive/empty" ] && [ "$(find "$v
 in_watcher() {
     echo key >"$LAB_DIR/key"
     mkdir -p "$LAB_DIR/state" && echo $GRANT >"$LAB_DIR/state/grant"
-    run "$(cat watcher/common.sh && sed '/^exec 3/,$d' watcher/watch.sh); state=$LAB_DIR/state; $1" \
+    run "$(cat watcher/common.sh linux/limit.sh && sed '/^exec 3/,$d' watcher/watch.sh); state=$LAB_DIR/state; $1" \
         mail "$fence/mail/a" $GRANT 20 4 "$LAB_DIR/stop"
 }
 
@@ -106,7 +106,7 @@ check "a grant with renewals is revoked" relay revoke
 # True if the trial grant of a preflight leads to a warning.
 warns() {
     local functions
-    functions=$(cat watcher/common.sh && sed '/^umask 077/,$d' watcher/arm.sh)
+    functions=$(cat watcher/common.sh linux/limit.sh && sed '/^umask 077/,$d' watcher/arm.sh)
     run "$functions; create_grant && { is_lease_protected \"\${directory%/.baton-fence/*}\" || echo forgeable; }" \
         mail "$fence/mail/a" "${GRANT%?}" 20 4 unit "$share" '' '' "$HELPERS" 2>&1 | grep .
 }

@@ -4,6 +4,10 @@
 set -u
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" namespaces perl named-checkconf setpriv
+# shellcheck source=lua/scripts/linux/limit.sh
+. "$(dirname "$0")/../../../lua/scripts/linux/limit.sh"
+# shellcheck disable=SC2090  # for the scripts in Perl
+export LIMIT_FUNCTION TIMED_OUT
 if [ $$ != 1 ]; then
     # The services below would inherit the caller's open files, such as ctest's log, and those count as their data.
     for path in "/proc/$$"/fd/*; do

@@ -41,7 +41,7 @@ release() {
     clients=()
 }
 join() { (cd "$scripts" && cat "$@"); }
-check() { sh -c "$(join probe/check.sh)" sh "$@"; }
+check() { sh -c "$(join linux/limit.sh probe/check.sh)" sh "$@"; }
 
 # ---- PostgreSQL ----
 
@@ -56,7 +56,7 @@ start_cluster() { # PORT LANGUAGE
     sed -i 's/^#reserved_connections = 0/reserved_connections = 1/' "$data/postgresql.conf"
     as_postgres "$bin/pg_ctl" start -s -D "$data" -l "$data.log" && psql -qp "$1" -U postgres -c 'create user shop' || exit 2
 }
-logins=(sh -c "$(join remote/find_owner.sh remote/as_owner.sh)" sh /run/postgresql "$(join probe/postgresql.sh)" /run/postgresql)
+logins=(sh -c "$(join remote/find_owner.sh remote/as_owner.sh)" sh /run/postgresql "$(join linux/limit.sh probe/postgresql.sh)" /run/postgresql)
 export PGHOST=/run/postgresql PGDATABASE=postgres
 
 start_cluster 5432 C
@@ -98,7 +98,7 @@ expect '^exit 1' check false 0.2 "${logins[@]}" 5432
 mkdir /run/mysqld && mariadb-install-db --no-defaults --datadir=/run/mysql --skip-test-db --innodb-log-file-size=4M &>/dev/null
 mariadbd --no-defaults --user=root --datadir=/run/mysql --socket=/run/mysqld/mysqld.sock --innodb-log-file-size=4M \
     --max-connections=10 --lc-messages=de_DE 2>/dev/null &
-mysql=(sh -c "$(join probe/mysql.sh)" sh 10 'it is unknown')
+mysql=(sh -c "$(join linux/limit.sh probe/mysql.sh)" sh 10 'it is unknown')
 await 'exit 0' mariadb -e 'create user shop'
 for _ in {1..10}; do
     expect '^exit 0' "${mysql[@]}"
@@ -115,7 +115,7 @@ await '^exit 0' "${mysql[@]}"
 # ---- Redis ----
 
 redis-server --maxclients 2 --requirepass secret --save '' >/dev/null &
-redis=(sh -c "$(join probe/connect.sh)" sh 127.0.0.1 6379 'PING\r\n' 1 '' 10 '' '-ERR max number of clients')
+redis=(sh -c "$(join linux/limit.sh probe/connect.sh)" sh 127.0.0.1 6379 'PING\r\n' 1 '' 10 '' '-ERR max number of clients')
 await '^exit 0' "${redis[@]}"
 hold ping redis-cli
 hold ping redis-cli

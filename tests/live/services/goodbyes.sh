@@ -39,8 +39,8 @@ read_goodbye() { # VARIABLE GREETING
 quit='' logout=''
 read_goodbye quit 220
 read_goodbye logout '* OK'
-connect() { sh -c "$(cat probe/handshake.sh probe/connect.sh)" sh 127.0.0.1 "$1" '' "${#2}" "$2" 30 "${3:-}"; }
-certificate() { sh readiness/certificate.sh 127.0.0.1 "$@"; }
+connect() { sh -c "$(cat linux/limit.sh probe/handshake.sh probe/connect.sh)" sh 127.0.0.1 "$1" '' "${#2}" "$2" 30 "${3:-}"; }
+certificate() { sh -c "$(cat linux/limit.sh readiness/certificate.sh)" sh 127.0.0.1 "$@"; }
 
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=mx -keyout /run/key -out /run/crt 2>/dev/null
 cat >/run/postfix/main.cf <<END
@@ -88,7 +88,7 @@ done
 run '' 'refused.exit 1' connect 26 ''
 run 'disconnect.*quit=1' 'exit 0' connect 25 220 "$quit"
 run 'disconnect.*quit=1' 'exit 0' connect 2525 220 "$quit"
-run 'disconnect.*rcpt=1 quit=1' 'exit 0' sh probe/smtp.sh 127.0.0.1 25 ann@baton.test '[127.0.0.1]' "$quit"
+run 'disconnect.*rcpt=1 quit=1' 'exit 0' sh -c "$(cat linux/limit.sh probe/smtp.sh)" sh 127.0.0.1 25 ann@baton.test '[127.0.0.1]' "$quit"
 run 'disconnect.*starttls=1 quit=1' '[0-9]{4}-.*exit 0' certificate 25 220 "$quit" -starttls smtp
 run 'disconnect.*quit=1' '[0-9]{4}-.*exit 0' certificate 465 220 "$quit"
 run 'disconnect.*ehlo=1 quit=1' '^exit 0' certificate 587 220 "$quit" -starttls smtp

@@ -82,7 +82,7 @@ run() { # WANTED SCRIPT LINE_OF_MAIN_CF…
     echo "smtp inet n - ${CHROOT:-y} - - smtpd" >$work/master.cf
     touch -d '1 minute ago' $work/*.cf # Postfix waits until a new file has cooled down.
     compare "$1" env postfix_config=$work dovecot_config= \
-        sh -c "$(cat remote/find_owner.sh mail/common.sh "mail/$2.sh")" sh anna@baton.test
+        sh -c "$(cat linux/limit.sh remote/find_owner.sh mail/common.sh "mail/$2.sh")" sh anna@baton.test
 }
 serve tcp 127.0.0.1 7001 '/ (baton.test|(anna|bert)\@baton.test)$/ ? "200 yes\n" : "500 no\n"'
 serve tcp 127.0.0.1 7002 '"400 password=secret\n"'

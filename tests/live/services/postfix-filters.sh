@@ -5,6 +5,7 @@ set -u
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" namespaces postfix ip
 [ -n "${BATON_POSTFIX_INSIDE:-}" ] || BATON_POSTFIX_INSIDE=1 exec unshare --net --mount "$0" "$@"
+limit=$(dirname "$0")/../../../lua/scripts/linux/limit.sh
 script=$(dirname "$0")/../../../tools/baton/wizard/scripts/postfix_filters.sh
 ip link set lo up && ip address add 192.0.2.1/32 dev lo && mount -t tmpfs tmpfs /etc/postfix || exit 2
 queue=/var/spool/postfix passed=0 failed=0
@@ -15,7 +16,7 @@ expect() {
     printf '%s\n' 'compatibility_level = 3.6' 'myhostname = mail.baton.test' "$2" >/etc/postfix/main.cf
     printf '%s\n' "${3:-smtp inet n - y - - smtpd}" >/etc/postfix/master.cf
     touch -d '1 minute ago' /etc/postfix/*.cf # postconf waits while a file is new.
-    found=$(sh -c '. "$0" && list_postfix_endpoints postfix.service' "$script" | LC_ALL=C sort -u | xargs)
+    found=$(sh -c '. "$0" && . "$1" && list_postfix_endpoints postfix.service' "$limit" "$script" | LC_ALL=C sort -u | xargs)
     if [ "$found" = "$1" ]; then
         passed=$((passed + 1))
     else

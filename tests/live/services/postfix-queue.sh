@@ -77,7 +77,7 @@ await() {
     done
 }
 
-cat "$scripts"/{remote/find_owner,mail/common,mail/queue_place,mail/queue}.sh >"$work/queue.sh"
+cat "$scripts"/{linux/limit,remote/find_owner,mail/common,mail/queue_place,mail/queue}.sh >"$work/queue.sh"
 look() { postfix_config=$MAIL_CONFIG sh "$work/queue.sh" "${1:-look}" "${cursor[@]}" "${@:2}" >"$work/seen" && sees '^end$'; }
 sees() { grep -Eq -- "$1" "$work/seen"; }
 shows() { look && sees "$1"; }

@@ -27,7 +27,7 @@ listen() {
     cat /run/ready
 }
 
-with_sockets() { sh -c "$(cat linux/sockets.sh "$1")" sh "${@:2}"; } # FILE ARGUMENT…
+with_sockets() { sh -c "$(cat linux/limit.sh linux/sockets.sh "$1")" sh "${@:2}"; } # FILE ARGUMENT…
 
 # ---- Queues ----
 
@@ -44,11 +44,11 @@ expect '(.*;)?TCP [1-9][0-9]+ 1 [1-9][0-9]+ 7002;.*0' with_sockets probe/queues.
 # ---- A mail ----
 
 listen 25 $'220-wait\r\n220 ready' 250 250 250 221
-expect 0 sh probe/smtp.sh 127.0.0.1 25 ann@example.org '[127.0.0.1]' $'QUIT\r\n'
+expect 0 with_sockets probe/smtp.sh 127.0.0.1 25 ann@example.org '[127.0.0.1]' $'QUIT\r\n'
 listen 26 220 250 250 '451 milter' 221
-expect '451 milter.;1' sh probe/smtp.sh 127.0.0.1 26 ann@example.org '[127.0.0.1]' $'QUIT\r\n'
+expect '451 milter.;1' with_sockets probe/smtp.sh 127.0.0.1 26 ann@example.org '[127.0.0.1]' $'QUIT\r\n'
 listen 27 220 250
-expect '[1-9][0-9]*' sh probe/smtp.sh 127.0.0.1 27 ann@example.org '[127.0.0.1]' $'QUIT\r\n'
+expect '[1-9][0-9]*' with_sockets probe/smtp.sh 127.0.0.1 27 ann@example.org '[127.0.0.1]' $'QUIT\r\n'
 
 # ---- The users of a disk ----
 
@@ -67,11 +67,11 @@ start_unit ssh.service / /run/disk/a
 start_unit baton-job.service / /run/disk/a
 start_unit shop.service / /run/disk/a
 script="list_processes() { echo $!; }; is_in() { echo \"\$2\" | grep -qwF \"\$1\"; }"$'\n'
-expect 'backup.service;shell.service;0' sh -c "$script$(cat linux/mounts.sh linux/disk_users.sh readiness/disk_users.sh)" sh shop /run/disk baton-
+expect 'backup.service;shell.service;0' sh -c "$script$(cat linux/limit.sh linux/mounts.sh linux/disk_users.sh readiness/disk_users.sh)" sh shop /run/disk baton-
 
 # ---- The files below a bare mount point. Baton's own are no data ----
 
 mkdir -p /run/bare/.baton-fence && touch /run/bare/.baton-fence/note /run/bare/dump || exit 2
-expect "booted $(sed -n 's/^btime //p' /proc/stat);file /run/bare/dump;0" sh -c "$(cat linux/mounts.sh resource/before_mount.sh)" sh /run/bare unmounted
+expect "booted $(sed -n 's/^btime //p' /proc/stat);file /run/bare/dump;0" sh -c "$(cat linux/limit.sh linux/mounts.sh resource/before_mount.sh)" sh /run/bare unmounted
 
 exit $failed

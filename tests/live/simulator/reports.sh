@@ -23,11 +23,11 @@ END
 
 unit_status() { run_scripts "$UNIT_FUNCTIONS systemd/status.sh" records.service; }
 commands_status() {
-    SCRIPT_SETTINGS=status_timeout=2 run_scripts 'linux/cgroup.sh commands/unit.sh commands/status.sh' baton-own \
+    SCRIPT_SETTINGS=status_timeout=2 run_scripts 'linux/limit.sh linux/cgroup.sh commands/unit.sh commands/status.sh' baton-own \
         '/opt/agent monitor || exit 3'
 }
 agent_status() {
-    run_scripts 'linux/cgroup.sh commands/unit.sh ocf/common.sh ocf/status.sh' baton-agent '' /opt/agent \
+    run_scripts 'linux/limit.sh linux/cgroup.sh commands/unit.sh ocf/common.sh ocf/status.sh' baton-agent '' /opt/agent \
         "$(<"$LAB_ROOT/lua/scripts/ocf/meta_data.awk")" 0 1
 }
 

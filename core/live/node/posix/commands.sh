@@ -119,15 +119,15 @@ run_command() {
 }
 
 # Runs a command without supervision, which costs more than a small probe itself. remote.shell_with_timeout marks such
-# commands: they run under `timeout -s KILL` and print only errors. $1 holds the message for a timeout.
+# commands: they run under run_limited and print only errors. $1 holds the message for a timeout.
 run_unsupervised() {
     errors=$(
         setsid='' variables=2
         exec_command LANG=C "$@" </dev/null 2>&1 6>&- 7<&- 9>&-
     )
     code=$?
-    if [ $code = 137 ]; then
-        errors=${1#*=} code=124
+    if [ $code = "$TIMED_OUT" ]; then
+        errors=${1#*=}
     fi
     printf '%serr\n%s' "$mark" "$errors"
 }

@@ -13,6 +13,7 @@
 /* The self-fencing watcher's scripts, embedded to test whether a server meets their
  * requirements. */
 EMBED_TEXT(new_watcher_common_sh, BATON_WATCHER_COMMON_SH);
+EMBED_TEXT(new_watcher_limit_sh, BATON_LIMIT_SH);
 EMBED_TEXT(new_watcher_mounts_sh, BATON_MOUNTS_SH);
 EMBED_TEXT(new_watcher_arm_sh, BATON_WATCHER_ARM_SH);
 
@@ -20,7 +21,8 @@ EMBED_TEXT(new_watcher_arm_sh, BATON_WATCHER_ARM_SH);
 static bool find_obstacle(struct wizard *wizard, char *obstacle, size_t size)
 {
     char *script = text_format_alloc(
-        "%s%s%s", new_watcher_common_sh, new_watcher_mounts_sh, new_watcher_arm_sh);
+        "%s%s%s%s", new_watcher_common_sh, new_watcher_limit_sh, new_watcher_mounts_sh,
+        new_watcher_arm_sh);
     bool ok = true;
 
     text_copy(obstacle, size, wizard->share[0] == '\0' ? "the group has no share" : "");

@@ -27,7 +27,7 @@ run_on_disk() {
 }
 
 # Prints the 8 KiB around the sector $2 of the device $1.
-read_sector() { timeout 60 dd if="$1" iflag=direct bs=4096 skip=$(($2 / 8)) count=2 status=none; }
+read_sector() { run_limited 60 dd if="$1" iflag=direct bs=4096 skip=$(($2 / 8)) count=2 status=none; }
 
 # write_mark DEVICE "MARK USE": reports the mark's place: a sector, or "lvm" for a tag of the volume group. Reports none
 # if the file system does not tell where a file is, like Btrfs.

@@ -101,7 +101,7 @@ read_configuration() {
     *@*) directory=$directory/$(systemd-escape --unescape --instance -- "$1") ;;
     esac
     files=$(systemctl show -p ExecStart -- "$1" | grep -o '/etc/[^ ;]*' | grep -v '^/etc/init\.d/')
-    timeout 10 grep -RIhsv --devices=skip --exclude-dir='*-available' --exclude='*.dpkg-*' '^[[:space:]]*[#;]' \
+    run_limited 10 grep -RIhsv --devices=skip --exclude-dir='*-available' --exclude='*.dpkg-*' '^[[:space:]]*[#;]' \
         $files "$directory"
 }
 
@@ -161,7 +161,7 @@ print_sites() {
 # print_first_line ADDRESS PORT: reports how the port's greeting begins, or else its response to an HTTP request.
 print_first_line() {
     # shellcheck disable=SC2016  # for bash
-    timeout 8 bash -c 'exec 3<>"/dev/tcp/$0/$1" || exit
+    run_limited 8 bash -c 'exec 3<>"/dev/tcp/$0/$1" || exit
         if ! read -r -t 2 -n 8 line <&3; then
             printf "HEAD / HTTP/1.0\r\n\r\n" >&3
             read -r -t 2 -n 8 line <&3
@@ -515,14 +515,14 @@ test_self_fencing() {
 }
 
 # print_bounces SCRIPT
-print_bounces() { timeout 60 sh -c "$1" </dev/null; }
+print_bounces() { run_limited 60 sh -c "$LIMIT_FUNCTION; $1" </dev/null; }
 
 # print_recipient SCRIPT: without an answer, the wizard asks.
-print_recipient() { timeout 60 sh -c "$1" </dev/null || :; }
+print_recipient() { run_limited 60 sh -c "$LIMIT_FUNCTION; $1" </dev/null || :; }
 
 # print_mailboxes SCRIPT STORAGE: reports the first place of mail that is not shared. Reports nothing for a relay.
 print_mailboxes() {
-    places=$(timeout 60 sh -c "$1" sh "$2" </dev/null) || exit
+    places=$(run_limited 60 sh -c "$LIMIT_FUNCTION; $1" sh "$2" </dev/null) || exit
     printf '%s\n' "$places" | awk -F '\t' '
         $1 == "local" { print "local-mailbox", $2, "is", $3; exit }
         ($1 == "shared" || $1 == "unknown") && !seen[$1]++ { print "mailboxes", $1 }'

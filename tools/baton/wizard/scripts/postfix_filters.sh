@@ -48,13 +48,13 @@ is_own_host() { # NAME_OR_ADDRESS
     localhost | 127.* | ::1) return 0 ;;
     esac
     own=$(ip -o address | awk '{ sub(/\/.*/, "", $4); print $4 }')
-    timeout 3 getent ahosts -- "$1" | cut -d ' ' -f 1 | sed 's/^127\..*/127.0.0.1/' | grep -qxF -e "$own"
+    run_limited 3 getent ahosts -- "$1" | cut -d ' ' -f 1 | sed 's/^127\..*/127.0.0.1/' | grep -qxF -e "$own"
 }
 
 # Prints the transports and FILTER actions in the source files of the tables that the settings on stdin name.
 read_postfix_tables() {
     grep -Eo '\b(hash|btree|lmdb|cdb|texthash|regexp|pcre|cidr):/[^ ,}]+' | cut -d : -f 2 | sort -u | while read -r file; do
-        timeout 10 grep -IhsE --devices=skip '^[^#]*([[:space:]]FILTER[[:space:]]|:(unix|inet):|:\[?(127\.|localhost|::1))' "$file"
+        run_limited 10 grep -IhsE --devices=skip '^[^#]*([[:space:]]FILTER[[:space:]]|:(unix|inet):|:\[?(127\.|localhost|::1))' "$file"
     done | sed 's/^[^[:space:]]*//' | sort -u | head -n 200
 }
 

@@ -28,7 +28,7 @@ test_queue_storage() {
 
 # print_queue_facts SCRIPT STORAGE: the script tells whether the queue is shared. A standby does not have a disk.
 print_queue_facts() {
-    timeout 60 sh -c "$1 && find_queue && if is_queue_shared \"\$1\"; then echo queue shared; else echo queue local; fi" \
+    run_limited 60 sh -c "$1 && find_queue && if is_queue_shared \"\$1\"; then echo queue shared; else echo queue local; fi" \
         sh "$2" </dev/null || exit
     queue=$(run_main_postconf -xh queue_directory)
     owner=$(run_main_postconf -xh mail_owner)
