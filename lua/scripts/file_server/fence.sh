@@ -21,7 +21,7 @@ ask)
     ;;
 give)
     rm -f "$file"
-    sync /etc/baton-fence
+    sync -d /etc/baton-fence
     exec nft "add table inet $name; delete table inet $name"
     ;;
 esac
@@ -46,9 +46,9 @@ mkdir -p /etc/baton-fence
 nft -f "$file.new"
 rules=$(nft list table inet "$name")
 [ "$(echo "$rules" | grep -c ' saddr .* drop$')" = $# ] || fail "nft does not list the rules that it has accepted"
-sync "$file.new"
+sync -d "$file.new"
 mv "$file.new" "$file"
-sync /etc/baton-fence
+sync -d /etc/baton-fence
 for address; do
     ss -tnK dst "[$address]" >/dev/null
     left=$(list_sockets tcp state established dst "[$address]")

@@ -17,7 +17,7 @@ if [ -n "$4" ] && [ "${old%% *}" != "$4" ]; then
     echo "the file was changed by another program" >&2
     exit 1
 fi
-sync -- "$2" 2>/dev/null || sync
+sync -d -- "$2" 2>/dev/null || sync
 keep=$path$5 n=1
 while [ -n "$5" ] && [ -e "$keep" ]; do
     if [ -f "$keep" ] && cmp -s -- "$path" "$keep"; then
@@ -40,4 +40,4 @@ elif [ ! -e "$keep" ]; then
     mv -fT -- "$copy" "$keep"
 fi
 mv -fT -- "$2" "$path"
-sync -- "${path%/*}/" 2>/dev/null || sync
+sync -d -- "${path%/*}/" 2>/dev/null || sync

@@ -22,7 +22,7 @@ write_file() {
         mkdir -p "${1%/*}" || return
     fi
     new=$(mktemp "${1%/*}/.baton-XXXXXX") || return
-    if ! { printf '%s\n' "$3" >"$new" && chmod "$2" "$new" && sync "$new" && mv -f "$new" "$1" && sync "${1%/*}"; }; then
+    if ! { printf '%s\n' "$3" >"$new" && chmod "$2" "$new" && sync -d "$new" && mv -f "$new" "$1" && sync -d "${1%/*}"; }; then
         rm -f "$new"
         return 1
     fi
@@ -55,7 +55,7 @@ copy_to_disk() {
     new=$stored/.baton-$$
     (
         umask 077
-        mkdir -p "$new" && cp "$@" "$new" && sync "$new"/* && mv -f "$new"/* "$stored" && sync "$stored"
+        mkdir -p "$new" && cp "$@" "$new" && sync -d "$new"/* && mv -f "$new"/* "$stored" && sync -d "$stored"
     ) || failed=true
     rm -rf "$new"
 }

@@ -26,6 +26,6 @@ if ! awk -v verb="$1" -v old="$2" -v new="$3" '
     echo "$keys lacks Baton's key, or can't be rewritten" >&2
     exit 1
 fi
-sync "$copy"
+sync -d "$copy"
 mv "$copy" "$keys"
-sync "${keys%/*}"
+sync -d "${keys%/*}"

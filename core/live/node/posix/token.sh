@@ -59,9 +59,9 @@ write_token() (
     read_token "$file" || exit
     [ "${output%% *}" -lt "${2%% *}" ] || exit 0
     echo "$2" >"$file.new" || exit
-    sync -- "$file.new" || exit
+    sync -d -- "$file.new" || exit
     mv -f -- "$file.new" "$file" || exit
-    sync -- "$1"
+    sync -d -- "$1"
 )
 
 # update_token DIRECTORY NAME ["EPOCH TOKEN"]: reads the fencing token, or durably replaces an older token. Returns 13
