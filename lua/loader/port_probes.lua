@@ -134,11 +134,17 @@ end
 function port_probes.make_check(r, set)
     if not r.check then
         return nil
-    elseif on_windows then
-        return make_command(r, set, remote.command_line(r.check))
     end
-    local capacity = build_capacity_command(r, set) or {}
-    return make_command(r, set, remote.shell(CHECK, r.check, set.check_timeout * 0.2, table.unpack(capacity)))
+    local command
+    if on_windows then
+        command = remote.command_line(r.check)
+    else
+        local capacity = build_capacity_command(r, set) or {}
+        command = remote.shell(CHECK, r.check, set.check_timeout * 0.2, table.unpack(capacity))
+    end
+    local p = make_command(r, set, command)
+    p.must_answer = true
+    return p
 end
 
 --- Returns a probe that queries MySQL on the node itself, where that is neither logged nor limited; nil for others.

@@ -38,6 +38,7 @@ local SERVICE_RESTART = 30 -- seconds for the restart of a required service, wit
 ---@field mounted? boolean
 ---@field recipient? string
 ---@field warn_only? boolean
+---@field must_answer? boolean   once it has passed, a command that hangs on the node has failed
 ---@field warning_code? integer  a value or exit code that passes with a warning
 ---@field is_local? boolean  a command that connects to the resource's port on the node itself
 

@@ -93,6 +93,7 @@ struct policy_probe {
     bool warn_only;     /* a failure does not make the node unhealthy */
     bool has_period;    /* the policy has set `start_period` */
     int warning_code;   /* an exit code that passes with a warning; 0: none */
+    bool must_answer;   /* once it has passed, a command that hangs on the node has failed */
     bool confirmable;   /* after a timeout, the probe's Lua task connects from the nodes */
     bool floating;      /* the target is the floating address, not the node's own */
     bool tripwire;      /* between probes, also watch the active service for a sudden exit */

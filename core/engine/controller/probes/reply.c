@@ -195,6 +195,17 @@ static bool read_mount(
     return true;
 }
 
+/* Returns true if the node has terminated a resource's check that used to pass. A node that is
+ * silent says nothing about its service, and nor does a check that has always been too slow. */
+static bool is_hung_check(const struct schedule_slot *slot, const struct world_result *result)
+{
+    const struct controller *c = slot->controller;
+    bool has_passed = (c->group->node[slot->node].status.unproven_probes >> slot->probe & 1) == 0;
+
+    return result->terminated && has_passed &&
+           policy_definition(c->policy)->probe[slot->probe].must_answer;
+}
+
 bool reply_read(
     struct schedule_slot *slot, uint64_t request, const struct world_result *result,
     struct policy_result *seen, char mount[GROUP_TEXT_MAX])
@@ -224,6 +235,9 @@ bool reply_read(
     };
     if (result->outcome == WORLD_OK && read_mount(slot, result, mount)) {
         seen->detail = mount;
+    }
+    if (is_hung_check(slot, result)) {
+        seen->outcome = GROUP_FAIL;
     }
     if (result->code == WORLD_RATE_LIMITED) { /* rate limiting shows that the service works */
         seen->outcome = GROUP_OK;

@@ -45,8 +45,8 @@ static void push_probe_type(lua_State *L, int index)
 
 static void check_probe_keys(lua_State *L, int index)
 {
-    static const char *const unlisted[] = {"",         "kind", "role", "tests", "warning_code",
-                                           "is_local", NULL};
+    static const char *const unlisted[] = {
+        "", "kind", "role", "tests", "warning_code", "is_local", "must_answer", NULL};
     char what[GROUP_NAME_MAX];
     const char *keys[PROBES_KEYS_MAX + sizeof unlisted / sizeof unlisted[0]];
     int count = 0;
@@ -267,6 +267,7 @@ static void read_probe(lua_State *L, int index, const char *name, int probe)
     into->warning_code = table_get_int(L, lua_gettop(L), "warning", 0, 0, 255);
     lua_pop(L, 1);
     into->warning_code = table_get_int(L, index, "warning_code", into->warning_code, 0, 255);
+    into->must_answer = table_get_bool(L, index, "must_answer", false);
     into->confirmable = rules->response_timeout_ms > 0 && into->request.kind != WORLD_SSH;
     rules->answers = uses_node_address(policy, into);
     rules->only_connects = !into->scripted && into->request.kind == WORLD_TCP &&
