@@ -28,6 +28,11 @@ def scope():
     return {'scope': Path.cwd().name + '@node'}
 
 
+def make_unit_links():
+    os.makedirs('/run/systemd/units', exist_ok=True)
+    os.symlink('0', '/run/systemd/units/invocation:systemd-journald.service')
+
+
 def sleepers():
     return subprocess.run(['pgrep', '-f', '^sleep 777'], stdout=-1).stdout.split()
 
@@ -365,7 +370,9 @@ def test_the_fingerprint_shows_units_processes_and_listeners(shell):
     listener = socket.socket()
     address = lambda operation: session.request(words(operation, '10.9.0.77/32', 'baton-a'), verb='address')
     assert 'systemd' not in str(session.request(command).out)
-    os.makedirs('/run/systemd/units')
+    os.makedirs('/run/systemd/units')  # While it stays empty, it would hide the start of a unit.
+    assert 'systemd' not in str(session.request(command).out)
+    make_unit_links()
     for change in (lambda: os.symlink('1', '/run/systemd/units/invocation:a.service'),
                    lambda: os.mkdir('/run/systemd/generator'), lambda: (process.kill(), process.wait()),
                    lambda: (listener.bind(('127.0.0.1', 7001)), listener.listen()), listener.close,
@@ -391,7 +398,7 @@ def test_the_fingerprint_shows_unit_files_except_those_of_baton(shell):
         return session.request(words('baton:fingerprint', 'systemd')).out
 
     session = connect(shell, env={'PATH': f'/run/{shell}:/usr/bin'})
-    os.makedirs('/run/systemd/units')
+    make_unit_links()
     subprocess.run(['mount', '-t', 'tmpfs', 'none', '/etc/systemd/system'], check=True)
     names = 'a.service', 'a.service.d/own.conf', 'b.target.wants/a.service'
     prints = [read_after_writing(name) for name in names]
@@ -404,7 +411,7 @@ def test_the_fingerprint_shows_unit_files_except_those_of_baton(shell):
 
 def test_the_fingerprint_of_all_units_ignores_logins(shell):
     session, prints = connect(shell, env={'PATH': f'/run/{shell}:/usr/bin'}), []
-    os.makedirs('/run/systemd/units')
+    make_unit_links()
     for unit in 'a.service', 'session-7.scope', 'docker-1.scope':
         os.symlink('1', f'/run/systemd/units/invocation:{unit}')
         prints.append(session.request(words('baton:fingerprint', 'systemd units')).out)

@@ -2,7 +2,7 @@
 # Follows linux/limit.sh and unit.sh.
 # Runs the status command, which exits with 0 if the resource runs and with 3 if not, and prints the state. The command
 # may hang together with the service, so it is killed after $status_timeout, which the status request sets.
-was_started() { [ -e "$outside" ] || [ -h "/run/systemd/units/invocation:$unit" ]; }
+was_started() { [ -e "$outside" ] || has_unit; }
 
 # Prints $1 and the command's output as one line, so that no line of that output is parsed as a state.
 print_with_output() { printf '%s\n' "$1${output:+: $output}" | paste -s -d ' ' -; }

@@ -31,10 +31,20 @@ run_in_unit() {
         --setenv=HOME="${HOME:-/root}" --setenv=BATON_COMMAND="$line" --unit "$@" /bin/sh -c 'eval "$$BATON_COMMAND"'
 }
 
+# True from the start of the resource's unit until it has stopped or failed. The link only saves the question: it is no
+# interface of systemd, so its absence says nothing.
+has_unit() {
+    $systemd || return 1
+    [ ! -h "/run/systemd/units/invocation:$unit" ] || return 0
+    case $(systemctl is-active -- "$unit") in
+    activating | active | deactivating) return 0 ;;
+    *) return 1 ;;
+    esac
+}
+
 # True while the start command runs in its unit.
 is_starting() {
     $systemd || return 1
-    [ -h "/run/systemd/units/invocation:$unit" ] || return 1
     [ "$(systemctl is-active -- "$unit")" = activating ]
 }
 

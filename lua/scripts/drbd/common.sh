@@ -43,8 +43,13 @@ END
     fi
 }
 
+# SELinux confines DRBD's handlers to drbd_t, which may use only DRBD's own files in /run. New files inherit the type of
+# their directory. A policy that lacks the type does not confine DRBD.
 install_handler() {
     mkdir -p "$folder" || return
+    if [ -e /sys/fs/selinux/enforce ]; then
+        chcon -R -t drbd_var_run_t "$folder" 2>/dev/null
+    fi
     printf '%s\n' "$handler_text" >"$folder/new.$$" || return
     mv -f "$folder/new.$$" "$folder/fence-peer"
 }

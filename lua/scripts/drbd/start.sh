@@ -1,8 +1,16 @@
 # shellcheck shell=sh
 # Follows common.sh, and status.sh follows.
 # Promotes this node, never by force. DRBD may need some seconds to notice that the old primary is dead.
+# DRBD 9 then calls the copy Consistent, until it has made sure that no other node is primary. A copy that has been
+# alone since a boot stays so.
 install_handler || exit 1
-while read_state && [ "$role:$peer_role" = Secondary:Primary ]; do
+tries=50
+while read_state && [ "$role" = Secondary ]; do
+    if [ "$peer_role" != Primary ]; then
+        if [ "$disk" != Consistent ] || [ $((tries -= 1)) = 0 ]; then
+            break
+        fi
+    fi
     sleep 0.2
 done
 if [ "$role" != Primary ]; then

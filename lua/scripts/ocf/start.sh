@@ -24,7 +24,7 @@ if [ -n "$problem" ]; then
     exit 1
 fi
 previous_mark=$mark code=7
-if $systemd && [ -h "/run/systemd/units/invocation:$unit" ]; then
+if has_unit; then
     while is_starting; do
         sleep 0.2
     done

@@ -36,7 +36,7 @@ fi
 if ! $systemd; then
     find_tag "$agent"
     terminate_tagged
-elif [ -h "/run/systemd/units/invocation:$unit" ]; then
+elif has_unit; then
     systemctl stop -- "$unit" 9>&-
 fi
 run_monitor probe

@@ -6,7 +6,7 @@ is_complete() {
     for file in "/run/$1/members" "/run/$1/stop" "/run/$1/shut-down" "/run/$1/files"/*; do
         [ -s "$file" ] || return
     done
-    [ -h "/run/systemd/units/invocation:$1.service" ]
+    [ -h "/run/systemd/units/invocation:$1.service" ] || systemctl --quiet is-active -- "$1.service"
 }
 
 # A soft reboot keeps /run and the ID of the boot, so the file alone proves nothing.

@@ -76,7 +76,7 @@ is_lease_protected() {
 # RefuseManualStop also keeps needrestart from restarting the unit. At a shutdown the unit of shutdown.lua stops first,
 # and disarms it. FailureAction=reboot-immediate would sync.
 start_watcher() {
-    while [ -h "/run/systemd/units/invocation:$unit.service" ]; do
+    while systemctl is-active -- "$unit.service" | grep -Eqx 'activating|active|deactivating'; do
         sleep 0.1
     done
     rm -f "$state/stopping" "$state/poweroff"

@@ -73,9 +73,10 @@ write_units() {
     mv -f "$units.$id" "$units"
 }
 
-# Keeps the output of list_units in the file $units, and sets $generation to its number.
+# Keeps the output of list_units in the file $units, and sets $generation to its number. systemd keeps the links in
+# units/ only for its journal, and may drop them. So this fails, and no status is cached, unless the journal has one.
 read_units() {
-    [ -d /run/systemd/units ] || return
+    [ -h /run/systemd/units/invocation:systemd-journald.service ] || return
     find_record_directory || return
     units=$records/units
     if are_units_current; then
