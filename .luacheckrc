@@ -46,7 +46,7 @@ local seen_by_scenarios = {
     "fill_node_disk", "delay_writes", "hang_watcher", "shut_down", "crash_loop", "fail_unit", "run_outside_unit", "end_outside_unit",
     "restart_service", "upgrade_service", "hide_ports", "block_login", "occupy_ports", "fill_share",
     "lock_packages", "terminate_service", "lose_daemon", "hang_status", "uninstall_service",
-    "blind_status", "blind_fence", "misdirect_fence", "delay_fence", "local_data", "shared_data",
+    "blind_status", "blind_fence", "misdirect_fence", "delay_fence", "migrate", "local_data", "shared_data",
     "open_sessions", "idle_sessions", "close_sessions", "overload", "slow_disk", "slow_share",
     "block_mail", "defer_mail", "local_queue",
     "unplug", "plug_in", "lose_carrier", "restore_carrier",

@@ -148,6 +148,22 @@ static const char *list_hooks(void *arg, const char *event)
     return json_text_at(simulation->hooks, event);
 }
 
+static bool has_hook_that_misses_migration(const struct config *config)
+{
+    struct hooks_folder folder;
+    char path[4096];
+    bool misses = false;
+
+    snprintf(path, sizeof path, "%s/fence-status.d", config->hooks_directory);
+    hooks_scan_directory(path, &folder);
+    for (int i = 0; i < folder.n; i++) {
+        misses |= folder.file[i].state != HOOKS_OFF && folder.file[i].state != HOOKS_NOT_RUN &&
+                  !hooks_has_line(path, folder.file[i].name, HOOKS_FOLLOWS_LINE);
+    }
+    hooks_folder_fini(&folder);
+    return misses;
+}
+
 static void convert_beginning(struct scenario *scenario)
 {
     struct tm local = {
@@ -179,7 +195,11 @@ void simulation_fill_setup(struct simulation *simulation, struct run_setup *setu
     setup->site = &simulation->site;
     setup->pool = simulation->pool.ttl_ms > 0 ? &simulation->pool : NULL;
     setup->store = simulation->store;
-    setup->hooks = (struct sim_hooks){simulation->config != NULL ? list_hooks : NULL, simulation};
+    setup->hooks = (struct sim_hooks){.arg = simulation};
+    if (simulation->config != NULL) {
+        setup->hooks.list = list_hooks;
+        setup->hooks.misses_migration = has_hook_that_misses_migration(simulation->config);
+    }
     setup->reporter = &reporter_ops;
     setup->load = load_cached_policy;
     setup->load_arg = simulation;

@@ -362,6 +362,7 @@ struct world_result {
     bool misfit;      /* the service answers, but the request no longer fits it; see `is_site` */
     int64_t value;    /* an etcd revision */
     uint32_t programs_hash;                   /* HOOK: of the programs that confirm; 0: none */
+    bool follows_machine;                     /* HOOK: each of those has HOOKS_FOLLOWS_LINE */
     const struct kv_answer *answer;           /* STORE */
     struct world_fencing_token fencing_token; /* FENCING_TOKEN */
 };

@@ -1,6 +1,7 @@
 --- <fence kind="agent"/>: powers a node off with a ClusterLabs fence agent. See baton-fencing(7).
 
 local fence_levels = require "fence_levels"
+local known_agents = require "known_agents"
 local power_switch = require "power_switch"
 local remote       = require "remote"
 local shared_text  = require "shared_text"
@@ -72,7 +73,8 @@ local function read_settings(element, options, node)
         validate_parameter(element, name, value)
         lines[#lines + 1] = ("%s=%s\n"):format(name, value)
     end
-    local target = { agent = agent, input = table.concat(lines), timeout = choose_timeout(agent, settings) }
+    local target = { agent = agent, input = table.concat(lines), timeout = choose_timeout(agent, settings),
+        settings = settings, kind = known_agents.find(agent, settings) }
     if secret_name then
         target.secrets = { BATON_FENCE_SECRET = fence_levels.check_secret(element, secret_name) }
     end
@@ -96,13 +98,71 @@ local function make_proof_check(element, switch, make_request)
             if not result.ok then
                 return false, remote.format_error(result)
             end
-            return true, result.out:match "^only if [^\n]+" or "no obstacle was found"
+            return true, result.out:match "\n(only if [^\n]+)" or "no obstacle was found"
         end }
+end
+
+---@class AgentTarget  the fence agent of one node
+---@field settings table<string, string>
+---@field kind? AgentKind  by the agent's name, or else by the name in its metadata
+---@field mark? string  what its metadata says that it cuts: "power", "traffic" or "unknown"
+
+--- Returns what an agent cuts. Only "power" lets Baton switch the node on again.
+---@param target AgentTarget
+---@param power_on? boolean  the fence's attribute, which vouches for an agent without metadata
+---@return "power"|"traffic"|"unknown"
+local function get_action(target, power_on)
+    if target.mark == "traffic" or (target.kind and target.kind.cuts_traffic) then
+        return "traffic"
+    elseif target.mark == "unknown" and not (target.kind or power_on) then
+        return "unknown"
+    end
+    return "power" -- Without a mark the agent has not answered, and so has not fenced.
+end
+
+--- Tells the switch what the agents are, by their names and then by what fence/agent.sh reads from their metadata.
+---@param switch PowerSwitch
+---@param targets table<Node, AgentTarget>
+---@param options table  the fence's attributes
+---@param get_proof fun(): FenceProof
+local function identify_agents(switch, targets, options, get_proof)
+    local function follows(target)
+        if get_action(target) == "traffic" then
+            return false
+        elseif options.follows_machine ~= nil then
+            return options.follows_machine
+        end
+        return target.kind ~= nil and target.kind.view ~= "unknown"
+    end
+    local is_known_to_reset = true
+    for _, node in ipairs(group.nodes) do
+        local target = targets[node]
+        local kind = target.kind
+        is_known_to_reset = is_known_to_reset and kind ~= nil and not kind.cuts_traffic
+        switch.cuts_traffic = switch.cuts_traffic or (kind and kind.cuts_traffic)
+        if not follows(target) then
+            switch.view = "unknown"
+        elseif kind and kind.view == "host" and switch.view == "anywhere" then
+            switch.view = "host"
+        end
+    end
+    function switch.on_result(node, result)
+        local target = targets[node]
+        local name, mark = (result.out or ""):match "^agent=(%S*) cuts=(%l+)\n"
+        if name then
+            target.mark = target.mark == "traffic" and "traffic" or mark
+            target.kind = target.kind or known_agents.find(name, target.settings)
+            get_proof():set_follows(node, follows(target))
+        end
+    end
+    if not is_known_to_reset then
+        function switch.get_action(node) return get_action(targets[node], options.power_on) end
+    end
 end
 
 function fence_agent.from_xml(element, list)
     local options = fence_levels.read_attributes(element, { power_on = "boolean", agent = "string",
-        secret = "string", secret_parameter = "string", timeout = "duration" })
+        secret = "string", secret_parameter = "string", timeout = "duration", follows_machine = "boolean" })
     local targets, owners = {}, {}
     local default_timeout = 0
     for _, node in ipairs(group.nodes) do
@@ -123,7 +183,7 @@ function fence_agent.from_xml(element, list)
     local function make_power_request(node, verb)
         local target = targets[node]
         local parameter = target.secrets and secret_parameter or ""
-        if verb == "on" or verb == "off" then
+        if verb ~= "status" and verb ~= "check" then
             switched_off_at[node] = nil
         end
         local is_switched_off = switched_off_at[node] and now() < switched_off_at[node] + LOGIN_TIME
@@ -140,7 +200,9 @@ function fence_agent.from_xml(element, list)
         end
         return reply, why
     end
-    local fence = power_switch.make_fence(element, list, switch)
+    local fence ---@type Fence
+    identify_agents(switch, targets, options, function() return (fence[1] --[[@as FenceLevel]]).proof end)
+    fence = power_switch.make_fence(element, list, switch)
     table.insert(fence.checks, make_proof_check(element, switch, make_power_request))
     return fence
 end

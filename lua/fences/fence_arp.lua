@@ -36,7 +36,7 @@ function fence_arp.from_xml(element, list)
         neighbours.listen_early(list, node)
     end
     local level = action { name = "ARP silence", deadline = neighbours.get_timeout(list), run = await_silence }
-    return { level, checks = { neighbours.make_check(list) } }
+    return { level, checks = { neighbours.make_check(list) }, leaves_running = true }
 end
 
 return fence_arp

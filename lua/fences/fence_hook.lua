@@ -14,6 +14,7 @@ function fence_hook.from_xml(element)
     function level.is_off(node)
         local result = run_status_hooks(node)
         level.proof:set_source(node, result.programs_hash) -- A hook may be edited at any time.
+        level.proof:set_follows(node, result.follows_machine == true)
         return result
     end
     return { level }

@@ -74,6 +74,13 @@ local function is_web_page(body)
     return (beginning:find("<!doctype html", 1, true) or beginning:find("<html", 1, true)) ~= nil
 end
 
+-- Returns true if the body has the word "migrated", other than as a key of JSON.
+---@param body string
+---@return boolean
+local function says_migrated(body)
+    return has_words(body:lower():gsub('"migrated"%s*:', ""), "migrated")
+end
+
 local function parse_status(result, match)
     if result.truncated then
         return nil, "the answer is incomplete: " .. result.detail
@@ -81,6 +88,8 @@ local function parse_status(result, match)
         return nil, result.detail
     elseif not result.out:find "%S" then
         return nil, ("the answer with HTTP status %d is empty"):format(result.code)
+    elseif has_words(result.out, match) and says_migrated(result.out) then
+        return nil, "the machine was migrated, and may run on another host"
     elseif has_words(result.out, match) then
         return false, "the API reports the node as off"
     end
@@ -102,8 +111,9 @@ end
 
 function fence_http.from_xml(element)
     local options = fence_levels.read_attributes(element,
-        { secret = "string", ca_file = "string", timeout = "duration" })
+        { secret = "string", ca_file = "string", timeout = "duration", follows_machine = "boolean" })
     local timeout = options.timeout or 30
+    local view = options.follows_machine and "anywhere" or "unknown"
     local targets = read_targets(element)
     local common = { ca_file = options.ca_file }
     if options.secret then
@@ -115,7 +125,8 @@ function fence_http.from_xml(element)
         local target = targets[node]
         local match = target["status-match"]
         local result = http(tables.merge({ url = target["status-url"], match = match, body_max = BODY_MAX,
-            timeout = math.min(seconds, math.max(timeout / 3, 10)), query = node.name .. ".power.off" }, common))
+            timeout = math.min(seconds, math.max(timeout / 3, 10)),
+            query = power_switch.name_query(node, view) .. ".off" }, common))
         local answer, detail = parse_status(result, match)
         if answer == nil then
             return nil, detail
@@ -147,7 +158,7 @@ function fence_http.from_xml(element)
 
     if has_status_url(targets[group.nodes[1]]) then
         level = power_switch.make_level { name = NAME, timeout = timeout, is_on = is_on, switch_off = switch_off,
-            has_separate_status = true }
+            has_separate_status = true, view = view }
         return { level }
     end
     local function fence_node(node)

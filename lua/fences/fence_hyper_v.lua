@@ -58,6 +58,7 @@ function fence_hyper_v.from_xml(element, list)
         return { host = vm.host, command = powershell.request(POWER, verb, vm.name).command }
     end
     local switch = power_switch.from_program("Hyper-V", options.timeout or TIMEOUT, make_power_request)
+    switch.view = "host"
     return power_switch.make_fence(element, list, switch)
 end
 

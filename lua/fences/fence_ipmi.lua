@@ -6,7 +6,7 @@ local power_switch = require "power_switch"
 local fence_ipmi = {}
 
 local SCRIPT  = script_file "fence/ipmi.sh"
-local TIMEOUT = 20 -- seconds
+local TIMEOUT = 20 -- seconds; in that time a slow BMC answers two logins
 
 local function read_settings(element, options, node)
     local target = { -- The valid settings and their defaults. A setting that is still false needs a <set>.
@@ -61,6 +61,7 @@ function fence_ipmi.from_xml(element, list)
         return { command = command, secrets = { IPMITOOL_PASSWORD = target.secret } }
     end
     local switch = power_switch.from_program("IPMI", options.timeout or TIMEOUT, make_power_request, "obeyed")
+    switch.status_timeout = math.min(switch.timeout, math.max(switch.timeout / 3, TIMEOUT))
     return power_switch.make_fence(element, list, switch)
 end
 

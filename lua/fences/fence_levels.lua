@@ -24,9 +24,9 @@ local fence_levels = {}
 ---@field remediation? Remediation[]
 ---@field checks? Check[]
 ---@field drill_level? Action  the fencing action that `baton drill --fence` tests
+---@field leaves_running? boolean  the fence neither resets a node nor powers it off
 
 local KINDS = tables.to_set { "agent", "arp", "hook", "http", "hyper-v", "ipmi", "self", "share" }
-local LEAVES_RUNNING = { share = true, arp = true } -- fence kinds that neither reset a node nor power it off
 
 -- Parses the elements with which a scenario replaces the configured ones: "none", or "ipmi user=a, self lease=5".
 local function parse_setting(text)
@@ -150,7 +150,7 @@ function fence_levels.build_from_config(list)
             end
             table.insert(all, level)
         end
-        if not all.drill_level and not LEAVES_RUNNING[element.attributes.kind] then
+        if not all.drill_level and not fence.leaves_running then
             all.drill_level = fence[1]
         end
         tables.merge(all.probes, fence.probes or {})

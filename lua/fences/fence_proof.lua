@@ -15,6 +15,7 @@ local fence_proof = {}
 
 local LOGIN_TIMEOUT = 10 -- seconds
 local START_UP      = 2  -- seconds in which the probe waits for a node's first status
+local MIGRATION     = 15 -- seconds for the pause of a migration to end, after the probes have failed
 local RETRY_MIN, RETRY_MAX = 5, 600 -- seconds between two readings that have not said "on"
 
 local NO_HOOK = 199 -- the code of a hook event for which no program applies
@@ -30,6 +31,7 @@ local NO_STATUS = "can't get the power status: "
 
 ---@class FenceLevel: Action, ActionSpec
 ---@field is_fence_hook? boolean
+---@field confirms_itself? boolean  `run` asks the status before and after the power-off
 ---@field proof? FenceProof
 
 ---@class FenceProof  of one fence level
@@ -39,6 +41,7 @@ local NO_STATUS = "can't get the power status: "
 ---@field key string  of the level's readings in the start record
 ---@field hashes table<Node, integer>
 ---@field sources table<Node, integer|string>
+---@field followed table<Node, boolean>  see Proof:set_follows
 ---@field retries table<Node, { at: number, pause: number }>
 local Proof = {}
 Proof.__index = Proof
@@ -67,7 +70,7 @@ function fence_proof.new(list, element, level, position)
         hashes[node] = list.host.record.hash(serial.encode(definition))
     end
     return setmetatable({ list = list, element = element, level = level, key = tostring(position), hashes = hashes,
-        sources = {}, retries = {} }, Proof)
+        sources = {}, followed = {}, retries = {} }, Proof)
 end
 
 --- Notes what has just answered for the status, if that can change without an edit of the configuration. A reading
@@ -76,6 +79,23 @@ end
 ---@param source? integer|string
 function Proof:set_source(node, source)
     self.sources[node] = source
+end
+
+--- Notes whether the status that has just answered would know if the machine ran on another host.
+---@param node Node
+---@param follows boolean
+function Proof:set_follows(node, follows)
+    self.followed[node] = follows
+end
+
+--- Returns true if an "off" may shorten the wait for the node. The old host of a migrated machine says "off" too.
+---@param node Node
+---@return boolean? follows  nil: only the status's next answer can tell
+function Proof:follows(node)
+    if self.followed[node] == nil and self.level.follows_machine then
+        return true
+    end
+    return self.followed[node]
 end
 
 --- Returns the saved reading of this configuration, whichever source has given it.
@@ -131,10 +151,22 @@ function Proof:set_trial(node, trial)
     end
 end
 
+--- Returns how long a status that may miss a migration waits for the node to answer again.
+---@return number seconds
+function Proof:get_patience()
+    return math.min(MIGRATION, self:get_deadline() / 2)
+end
+
 --- Returns true if an "off" that the fence has just said, without a power-off, is proof. Waits.
 ---@param node Node
+---@param began? number  when the fence began its work (default: now)
 ---@return boolean
-function Proof:accepts_off(node)
+function Proof:accepts_off(node, began)
+    local ends = (began or now()) + self:get_patience()
+    while self:get_reading(node) and not self:follows(node) and node.silent ~= false and now() < ends do
+        resource.set_wait_reason "the fence says off, but may miss a migration"
+        sleep(0.2)
+    end
     -- Asking a dead node would delay the failover. A heartbeat finds it silent before its status check has failed.
     local may_answer = node.silent == false or (node.running ~= nil and not node.silent)
     if may_answer and self:get_reading(node) and is_reachable(node) then
@@ -157,12 +189,14 @@ end
 ---@param node Node
 ---@return boolean? is_on  nil: the fence can't say
 ---@return string detail
----@return boolean? is_absent  as for Proof:query
+---@return boolean? is_excused  the status is absent as for Proof:query, or the node answers behind a shut fence
 function Proof:take_reading(node)
     local invented = resource.count_invented()
     local is_off, detail, is_absent = self:query(node)
     if is_off == nil then
         return nil, detail, is_absent
+    elseif is_off and self.list.shut_fences and self.list.shut_fences:find(node) then
+        return nil, "the fence is shut", true
     elseif is_off and not is_reachable(node) then
         return nil, "the server has stopped answering"
     elseif resource.count_invented() == invented then -- The simulator can't answer for an administrator's own fence.
@@ -189,16 +223,21 @@ function Proof:query(node)
     end
     local is_absent = self.level.is_fence_hook and type(is_off) == "table" and is_off.code == NO_HOOK
     is_off, detail = self.list.host.normalise(is_off, detail)
+    if is_off ~= nil then
+        self:set_follows(node, self:follows(node) == true)
+    end
     return is_off, detail or "no detail", is_absent
 end
 
--- Takes a reading if the last one has not said "on", with growing pauses: a wrong password may lock an account. Waits.
+-- Takes a reading if the last one has not said "on", or if a proven fence has not answered since the policy was loaded.
+-- The pauses grow, because a wrong password may lock an account. Waits.
 ---@param node Node
 function Proof:take_due_reading(node)
     local retry = self.retries[node] or { at = -math.huge, pause = RETRY_MIN }
+    local is_needed = not self:get_reading(node) or (self:get_trial(node) and self:follows(node) == nil)
     if node.running == nil then
         self.retries[node] = nil
-    elseif not self:get_reading(node) and now() >= retry.at and not self.list.host.operation_on(node) then
+    elseif is_needed and now() >= retry.at and not self.list.host.operation_on(node) then
         self.retries[node] = { at = now() + retry.pause, pause = math.min(2 * retry.pause, RETRY_MAX) }
         self:take_reading(node)
     end
@@ -215,11 +254,11 @@ function Proof:run_check(node)
         end
         return false, NO_STATUS .. detail
     end
-    local is_on, detail, is_absent = self:take_reading(node)
+    local is_on, detail, is_excused = self:take_reading(node)
     if is_on == false then
         return false, "the fence reports the power off, but the server answers: the fence controls another machine, "
             .. "or misreads its status"
-    elseif is_on or is_absent then
+    elseif is_on or is_excused then
         return true, detail
     end
     return false, NO_STATUS .. detail
@@ -261,8 +300,12 @@ function fence_proof.make_probe(list, proofs)
             proof:take_due_reading(node)
         end
         local detail = 'the fence has said "on" for this server'
-        if switch_proof.update(list, node) then
+        local is_proven, is_early = switch_proof.update(list, node)
+        if is_early then
             detail = "the fence has switched this server off before, so it is asked at the first lost ping"
+        elseif is_proven then
+            detail = "the fence has switched this server off before, but is not asked early, because it may "
+                .. 'miss a migration; see "A proven fence" in baton-fencing(7)'
         end
         for _, proof in ipairs(proofs) do
             local is_on = proof:get_reading(node)

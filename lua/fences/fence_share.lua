@@ -211,6 +211,7 @@ function fence_share.from_xml(element, list)
         probes = { share_access = make_access_probe(list, server) },
         remediation = { make_unfence_remediation(list, server) },
         checks = checks,
+        leaves_running = true,
     }
 end
 

@@ -5,6 +5,7 @@ local fence_levels = require "fence_levels"
 local power_on     = require "power_on"
 local remote       = require "remote"
 local resource     = require "resource"
+local shut_fence   = require "shut_fence"
 
 local power_switch = {}
 
@@ -19,35 +20,66 @@ local TIMEOUT_MIN, TIMEOUT_MAX = 2, 600
 ---   unchanged  it has done nothing, because its status says off
 ---@alias PowerOffReply "switched"|"obeyed"|"pending"|"unchanged"
 
+--- What a fence's status knows of a virtual machine that has been migrated:
+---   anywhere  its state, wherever it runs
+---   host      that it has left this host, which is an error of the status
+---   unknown   perhaps nothing, and then the status says "off"
+---@alias FenceView "anywhere"|"host"|"unknown"
+
+-- The simulator's names for the status of each view.
+local QUERIES = { anywhere = "power", host = "host", unknown = "old_host" }
+
 ---@class PowerSwitch  a driver for a node's power. Each function may wait, and is cancelled after `seconds`
 ---@field name string     the name of this fencing method in the history
----@field timeout number  seconds for the power-off. A status before and after it gets a third of that each
+---@field timeout number  seconds for the power-off
+---@field status_timeout? number  seconds for each status before and after it (default: a third of `timeout`)
 ---@field has_separate_status? boolean  the status and the power-off are configured apart, so one may be wrong alone
 ---@field is_on fun(node: Node, seconds: number): boolean?, string?  false only if proven off; nil and why if unknown
 ---@field switch_off fun(node: Node, seconds: number): PowerOffReply?, string?  nil and why if it has failed
 ---@field switch_on? fun(node: Node, seconds: number): boolean?, string?
+---@field view FenceView
+---@field get_action? fun(node: Node): "power"|"traffic"|"unknown"  what the switch cuts. Absent: always the power
+---@field reopen? fun(node: Node, seconds: number): boolean?, string?  with `get_action`: switch_on, whatever it cuts
+---@field cuts_traffic? boolean  the configuration already shows that
+---@field on_result? fun(node: Node, result: Result)  sees each answer of the switch's program
+---@field key? string  identifies the switch among the group's
+---@field stays_off? boolean  the fence has power-on="false"
+
+--- Returns the simulator's name of what the status asks about.
+---@param node Node
+---@param view FenceView
+---@return string
+function power_switch.name_query(node, view)
+    return ("%s.%s"):format(node.name, QUERIES[view])
+end
 
 --- Returns a PowerSwitch that runs a program on the controller or on a <host> of the fence. For the verb "status" the
 --- program must exit with 0 if the power is on, and with 3 if it is proven off. For "off" it must exit with 0 on
 --- success, and with 3 if it has found the machine off already.
 ---@param name string
 ---@param timeout number  seconds
----@param make_request fun(node: Node, verb: "status"|"off"|"on"): ExecRequest
+---@param make_request fun(node: Node, verb: "status"|"off"|"on"|"reopen"): ExecRequest
 ---@param success? PowerOffReply  what the exit code 0 of "off" means (default: "switched")
 ---@return PowerSwitch
 function power_switch.from_program(name, timeout, make_request, success)
+    local switch ---@type PowerSwitch
     local function run_program(node, seconds, verb)
         local request = make_request(node, verb)
+        local switches_on = verb == "on" or verb == "reopen"
+        local subject = node.name .. (switch.cuts_traffic and ".traffic" or ".power")
         request.timeout = seconds
-        if verb == "status" then
-            request.query = node.name .. ".power.on"
+        if verb ~= "status" then
+            request.effect = subject .. (switches_on and ".on" or ".off")
         else
-            request.effect = ("%s.power.%s"):format(node.name, verb)
+            request.query = (switch.cuts_traffic and subject or power_switch.name_query(node, switch.view)) .. ".on"
         end
         local result = exec(request)
+        if switch.on_result then
+            switch.on_result(node, result)
+        end
         if result.ok then
             return true
-        elseif verb ~= "on" and result.failed and result.code == IS_OFF then
+        elseif not switches_on and result.failed and result.code == IS_OFF then
             return false
         end
         return nil, remote.format_error(result)
@@ -61,9 +93,17 @@ function power_switch.from_program(name, timeout, make_request, success)
         end
         return "unchanged"
     end
-    return { name = name, timeout = timeout, switch_off = switch_off,
+    switch = { name = name, timeout = timeout, view = "anywhere", switch_off = switch_off,
         is_on = function(node, seconds) return run_program(node, seconds, "status") end,
-        switch_on = function(node, seconds) return run_program(node, seconds, "on") end }
+        switch_on = function(node, seconds) return run_program(node, seconds, "on") end,
+        reopen = function(node, seconds) return run_program(node, seconds, "reopen") end }
+    return switch
+end
+
+---@param switch PowerSwitch
+---@return number seconds
+local function get_status_timeout(switch)
+    return switch.status_timeout or switch.timeout / 3
 end
 
 local function call_switch(switch, verb, node, seconds)
@@ -108,14 +148,18 @@ end
 -- After a failed command there is no polling, and a switch that hangs gets no extra time, so that the next level runs
 -- sooner.
 local function power_off(switch, proof, node, was_on, began)
-    local status_time = switch.timeout / 3
+    local status_time = get_status_timeout(switch)
     local hangs = was_on == nil and now() - began >= 0.9 * status_time
-    local ends = (hangs and began or now()) + switch.timeout
+    local ends = now() + switch.timeout - (hangs and math.min(now() - began, switch.timeout / 3) or 0)
     local reply, why = call_switch(switch, "switch_off", node, ends - now())
     if reply or not hangs then
         ends = math.max(ends, now() + status_time)
     end
     local is_off, detail = await_off(switch, node, ends, reply ~= nil)
+    local may_have_left = was_on ~= false and (not reply or reply == "unchanged") and not proof:follows(node)
+    if is_off and may_have_left and proof:get_reading(node) then
+        proof:accepts_off(node) -- It withdraws the reading if the node answers again.
+    end
     if is_off and confirm_off(switch, proof:get_reading(node), was_on, reply) then
         return true, detail
     elseif is_off then
@@ -127,30 +171,48 @@ local function power_off(switch, proof, node, was_on, began)
     return false, "not proven off: " .. detail
 end
 
+-- Returns true if the fenced node must be reset before the switch lets it back.
+---@param switch PowerSwitch
+---@param node Node
+---@param was_on? boolean
+---@return boolean
+local function needs_reset(switch, node, was_on)
+    local cut = switch.get_action and switch.get_action(node)
+    local would_switch_on = was_on ~= false and not switch.stays_off
+    return cut == "traffic" or (cut == "unknown" and would_switch_on)
+end
+
 --- Returns the fence level of a power switch. fence_levels.lua gives it a FenceProof.
 ---@param switch PowerSwitch
 ---@param restorer? PowerOn
+---@param shut_fences? ShutFences
 ---@return Action
-function power_switch.make_level(switch, restorer)
+function power_switch.make_level(switch, restorer, shut_fences)
     local level ---@type FenceLevel
     local function fence_node(node)
         if node.is_controller then
             return false, "the controller would switch its own machine off, and nobody would start the service"
         end
         local began = now()
-        local was_on = call_switch(switch, "is_on", node, switch.timeout / 3)
-        if was_on == false and level.proof:accepts_off(node) then
-            return true, "the power is already off", false
-        elseif restorer and was_on then -- Power on later only if it was on: an administrator may have turned it off.
+        local was_on = call_switch(switch, "is_on", node, get_status_timeout(switch))
+        local resets = not switch.get_action or switch.get_action(node) == "power"
+        if restorer and was_on and resets then -- Only if it was on: an administrator may have turned it off.
             restorer:schedule(node, switch)
         end
-        local is_off, why = power_off(switch, level.proof, node, was_on, began)
-        if is_off then
-            return true, why, was_on == true
-        elseif restorer then
-            restorer:cancel(node)
+        local is_off, why = was_on == false and level.proof:accepts_off(node, began), "the power is already off"
+        if not is_off then
+            is_off, why = power_off(switch, level.proof, node, was_on, began)
         end
-        return false, why
+        if not is_off then
+            if restorer then
+                restorer:cancel(node)
+            end
+            return false, why
+        elseif shut_fences and needs_reset(switch, node, was_on) then
+            shut_fences:add(node, switch, was_on ~= false)
+            return true, "the fence reports off, and stays shut until the server has been reset", false
+        end
+        return true, why, was_on == true
     end
     local function is_powered_off(node)
         local is_on, detail = call_switch(switch, "is_on", node, switch.timeout)
@@ -159,8 +221,10 @@ function power_switch.make_level(switch, restorer)
         end
         return not is_on, detail
     end
-    level = action { name = switch.name, effect = "power.off", deadline = 2 * switch.timeout + 1, run = fence_node,
-        is_off = is_powered_off, powers_off = true } --[[@as FenceLevel]]
+    local seconds = switch.timeout + math.max(switch.timeout, 2 * get_status_timeout(switch)) + 1
+    level = action { name = switch.name, effect = "power.off", deadline = seconds, run = fence_node,
+        is_off = is_powered_off, powers_off = true, follows_machine = switch.view ~= "unknown" } --[[@as FenceLevel]]
+    level.confirms_itself = true
     return level
 end
 
@@ -174,12 +238,19 @@ function power_switch.make_fence(element, list, switch)
         fence_levels.raise_xml_error(element, "timeout must be %d to %d seconds", TIMEOUT_MIN, TIMEOUT_MAX)
     end
     local restorer
-    if boolean.parse(element.attributes["power-on"]) == false then
+    switch.key = ("%d %s"):format(element.number, switch.name)
+    switch.stays_off = boolean.parse(element.attributes["power-on"]) == false
+    if switch.stays_off then
         list.stays_off = list.stays_off or 'its fence has power-on="false"'
     else
         restorer = power_on.enable(list, switch)
     end
-    local fence = { power_switch.make_level(switch, restorer), checks = {} }
+    local shut_fences = switch.get_action and shut_fence.enable(list, switch)
+    local fence = { power_switch.make_level(switch, restorer, shut_fences), checks = {},
+        leaves_running = switch.cuts_traffic }
+    if shut_fences then
+        fence.probes = { fence_shut = shut_fences.probe }
+    end
     if restorer then
         fence.tasks = { power_on = restorer.probe }
     end

@@ -7,7 +7,8 @@
 ---   proven  the node has come back with another boot ID
 ---
 --- The stage is part of the FenceReading. So it is lost with an edit of the fence, and when the fence calls the running
---- node off. core/engine/controller/probes/ping_watch.c decides when to ask, and requires a recent "on".
+--- node off. Only a fence that follows the machine is asked early; see Proof:follows.
+--- core/engine/controller/probes/ping_watch.c decides when to ask, and requires a recent "on".
 
 local tables  = require "tables"
 local witness = require "witness"
@@ -89,24 +90,34 @@ local function is_proven(proof, node)
     return trial ~= nil and trial.stage == "proven"
 end
 
+---@param proof FenceProof
+---@param node Node
+---@return boolean
+local function may_ask_early(proof, node)
+    return is_proven(proof, node) and proof:follows(node) == true
+end
+
 ---@param list ResourceList
 ---@param node Node
 ---@return FenceProof?
-local function find_proven(list, node)
-    return (tables.find(list.fence_proofs, function(proof) return is_proven(proof, node) end))
+local function find_early(list, node)
+    return (tables.find(list.fence_proofs, function(proof) return may_ask_early(proof, node) end))
 end
 
---- Advances the stages, and tells the host whether a fence is proven for the node. Waits.
+--- Advances the stages, and tells the host whether a fence may be asked early about the node. Waits.
 ---@param list ResourceList
 ---@param node Node
 ---@return boolean is_proven
+---@return boolean is_early
 function switch_proof.update(list, node)
+    local has_proof = false
     for _, proof in ipairs(list.fence_proofs) do
         advance(proof, node)
+        has_proof = has_proof or is_proven(proof, node)
     end
-    local has_proof = find_proven(list, node) ~= nil
-    list.host.set_early_work(node, "ask", has_proof)
-    return has_proof
+    local is_early = find_early(list, node) ~= nil
+    list.host.set_early_work(node, "ask", is_early)
+    return has_proof, is_early
 end
 
 --- Returns true if the proven fence says "on" for a node that answers. Waits.
@@ -114,8 +125,8 @@ end
 ---@param node Node
 ---@return boolean
 function switch_proof.read(list, node)
-    local proof = find_proven(list, node)
-    return proof ~= nil and proof:take_reading(node) == true and is_proven(proof, node)
+    local proof = find_early(list, node)
+    return proof ~= nil and proof:take_reading(node) == true and may_ask_early(proof, node)
 end
 
 --- Returns true if the proven fence says "off" for the node, and at the same time "on" for another one that answers. A
@@ -126,14 +137,14 @@ end
 ---@return boolean is_off
 ---@return string? detail
 function switch_proof.ask(list, node)
-    local proof = find_proven(list, node)
+    local proof = find_early(list, node)
     local other = tables.find(group.nodes, function(n) return n ~= node and n.running ~= nil and n.silent == false end)
     if not (proof and other) then
         return false
     end
     local is_off, is_other_on
     parallel(function() is_off = proof:query(node) end, function() is_other_on = proof:take_reading(other) end)
-    if is_off and is_other_on and not witness.hears(other, node) and is_proven(proof, node) then
+    if is_off and is_other_on and not witness.hears(other, node) and may_ask_early(proof, node) then
         return true, ("%s has lost a ping, and its proven fence (%s) says that it is off"):format(node.name,
             proof:get_label())
     end

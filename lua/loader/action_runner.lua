@@ -7,6 +7,8 @@ local action_runner = {}
 
 local EARLY_ASK, EARLY_LISTEN = 1, 2 -- enum policy_early, counted from 1
 
+local MAY_MISS_MIGRATION = "this fence's status may miss a migration, so the fence runs"
+
 local core -- the host's primitives
 
 --- Passes the host's primitives to this module, and returns the module.
@@ -14,6 +16,27 @@ local core -- the host's primitives
 function action_runner.bind(primitives)
     core = primitives
     return action_runner
+end
+
+-- Runs the power-off of a fence whose status may miss a migration. Many fail for a machine that is off, so the
+-- status still counts after such a failure. Waits.
+---@param a FenceLevel
+---@param node Node
+---@return any value, string? why, boolean? has_switched
+local function run_before_status(a, node)
+    local proof, began = a.proof --[[@as FenceProof]], now()
+    if not (proof:get_reading(node) and proof:query(node)) then
+        return a.run(node)
+    end
+    local has_returned, value, why = pcall(deadline, proof:get_patience(), a.run, node)
+    if not has_returned then
+        value, why = false, tostring(value)
+    end
+    local is_done = (value == nil and why == nil) or script_values.normalise(value, why)
+    if not is_done and proof:accepts_off(node, began) and proof:query(node) then
+        return true, "the power is already off", false
+    end
+    return value, why, false
 end
 
 --- Runs an action idempotently. The action is skipped if its `status` is already true, and for a fence is proof.
@@ -41,7 +64,13 @@ function action_runner.run(a, node)
     end
     local detail
     if a.run then
-        local value, why, has_switched = a.run(node)
+        local has_late_status = a.proof and a.is_off and not a.confirms_itself and not a.proof:follows(node)
+        local value, why, has_switched
+        if has_late_status then
+            value, why, has_switched = run_before_status(a, node)
+        else
+            value, why, has_switched = a.run(node)
+        end
         if value == nil and why ~= nil then
             return nil, why
         end
@@ -83,7 +112,7 @@ function action_runner.run_early(list, work, node)
     return switch_proof.read(list, node)
 end
 
---- Returns true if a fence proves that the node is off already.
+--- Returns true if a fence proves that the node is off already, so that no fence needs to run.
 ---@param a table  the action of the fence
 ---@param node Node
 ---@return boolean? is_off, string? detail
@@ -92,9 +121,13 @@ function action_runner.query_fence(a, node)
         return nil, "this fence can't report whether the server is off"
     elseif not a.proof:get_reading(node) then
         return nil, a.proof:explain(node)
+    elseif a.proof:follows(node) == false then
+        return nil, MAY_MISS_MIGRATION
     end
     local is_off, detail = script_values.normalise((a.is_off or a.status)(node))
-    if is_off and not a.proof:accepts_off(node) then
+    if is_off and not a.proof:follows(node) then
+        return nil, MAY_MISS_MIGRATION
+    elseif is_off and not a.proof:accepts_off(node) then
         return nil, a.proof:explain(node)
     end
     return is_off, detail

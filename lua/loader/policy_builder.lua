@@ -26,7 +26,7 @@ local NEEDED_LATER = { "futility", "housekeeping", "node_report", "removal", "se
 local LIST_PRIMITIVES = { "isolate", "get_condition", "explain_condition", "get_report", "get_boot", "is_as_expected",
     "is_switched_on_by_others", "operation_on", "report_sighting", "report_recovery", "report_shutdown", "report_hook",
     "take_hook_retry", "probe_stub", "keep_off", "other_groups_on", "has_busy_server", "has_reached_address",
-    "set_mail_queue", "get_machine", "set_early_work" }
+    "set_mail_queue", "get_machine", "get_confirmation", "set_early_work" }
 local RECORD_PRIMITIVES = { "read_start_record", "write_start_record", "is_start_record_durable", "read_observations",
     "write_observations", "hash", "digest", "note", "set_pending", "set_data_finding" }
 

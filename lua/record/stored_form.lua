@@ -16,6 +16,7 @@ local function add_missing_parts(saved)
     saved.new = saved.new or {}
     saved.unseen_tokens = saved.unseen_tokens or {}
     saved.fence_readings = saved.fence_readings or {}
+    saved.shut_fences = saved.shut_fences or {}
     saved.mail_queues = saved.mail_queues or {}
     saved.status_proof = saved.status_proof or { seen = {}, starts = {} }
 end
@@ -31,6 +32,7 @@ local function forget_proofs(saved)
     saved.fence_readings = {}
     saved.share_boots = {}
     saved.power = {}
+    saved.shut_fences = {}
 end
 
 --- Returns the saved record with all of today's parts, or nil if there is none. Raises an error if it is damaged.

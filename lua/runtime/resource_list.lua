@@ -65,6 +65,7 @@ local SERVICE_RESTART = 30 -- seconds for the restart of a required service, wit
 ---@field self_fence? SelfFence
 ---@field mail_queue? MailQueue
 ---@field settings table<string, any>
+---@field shut_fences? ShutFences
 ---@field fence_proofs? FenceProof[]  of the fence levels that have a status
 ---@field listen_early? fun(node: Node)  see neighbours.listen_early
 ---@field host table  the policy host's functions

@@ -21,7 +21,7 @@ local start_record = {}
 local OPENED_BYTES_MAX = 512 << 10 -- What is added later is small, and is never refused.
 
 -- The parts that are a SavedMap by node name, under their names in the stored record.
-local NODE_MAPS = { "power", "share_boots", "unseen_tokens", "fence_readings", "mail_queues" }
+local NODE_MAPS = { "power", "share_boots", "unseen_tokens", "fence_readings", "mail_queues", "shut_fences" }
 
 ---@class StartRecord
 ---@field list ResourceList
@@ -36,6 +36,7 @@ local NODE_MAPS = { "power", "share_boots", "unseen_tokens", "fence_readings", "
 ---@field status_proof StatusProof
 ---@field observations ObservationStore
 ---@field power SavedMap  by node name: the PowerRecord
+---@field shut_fences SavedMap  by node name: the ShutRecord
 ---@field share_boots SavedMap  by node name: the last boot ID with which the node had access to the share
 ---@field unseen_tokens SavedMap  by node name: the test file of same_data.lua that the node does not see
 ---@field fence_readings SavedMap  by node name: a table of the FenceReading of each fence level

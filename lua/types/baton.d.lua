@@ -451,6 +451,8 @@ function probe.alert(spec) end
 ---@field attempts? integer   the maximum number of attempts (default: 1)
 ---@field retry? Duration       seconds between attempts (default: 1)
 ---@field powers_off? boolean  true if this fence switches the server off, which stops all groups on that server
+---@field follows_machine? boolean  true if the fence's status would know that a virtual machine runs on another host.
+---   Only then can its "off" shorten the wait
 
 --- Creates an action: your own code for a fence or a repair.
 ---@param spec ActionSpec

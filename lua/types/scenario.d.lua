@@ -719,6 +719,13 @@ function misdirect_fence(node, seconds) end
 ---@package
 function delay_fence(node, seconds) end
 
+--- Migrates a node's virtual machine live: it pauses for `seconds`, and then runs on. A fence at the old host can no
+--- longer switch it off. Its status fails if it knows the reason, and otherwise says "off". `fence_works` ends that.
+---@param node string
+---@param seconds Duration
+---@return ScenarioAction
+function migrate(node, seconds) end
+
 --- Makes fencing work again.
 ---@return ScenarioAction
 function fence_works() end

@@ -46,6 +46,18 @@ test("http: with status-url, the node counts as fenced when that URL confirms it
     equal(host.requests[3].timeout, 30)
 end)
 
+test("http: a migrated machine is not off, and only a declared API may shorten the wait", function()
+    local function is_off(body)
+        local _, level, node = make_http_fence(function() return { code = 200, ok = true, out = body } end,
+            with_status "shut off", true)
+        equal(level.follows_machine, false)
+        return (level.is_off(node))
+    end
+    equal(is_off "shut off (migrated)", nil)
+    equal(is_off '{"state":"shut off","reason":"Migrated"}', nil)
+    equal(is_off '{"state":"shut off","migrated": false}', true)
+end)
+
 test("http: only a whole word in a whole answer means off", function()
     local function is_off(match, answer)
         local _, level, node = make_http_fence(function()

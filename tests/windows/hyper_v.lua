@@ -1,6 +1,7 @@
 -- The cmdlets of the module Hyper-V. A test gives a host its virtual machines:
 -- lab.hv01.vms = { { name = "MAIL01", state = "Running", guest = "server01" } }. `guest` is the modelled host that runs
--- in it, `replication` its ReplicationMode, and `stops_to` the state in which it stays after Stop-VM.
+-- in it, `replication` its ReplicationMode, `status` its OperationalStatus, and `stops_to` the state in which it stays
+-- after Stop-VM.
 
 local calls = require "calls"
 
@@ -34,7 +35,7 @@ end
 cmdlets["get-vm"] = function(host)
     for i, vm in ipairs(host.vms or {}) do
         local mode = vm.replication or "None"
-        calls.write(calls.object("a virtual machine", { Id = i, Name = vm.name,
+        calls.write(calls.object("a virtual machine", { Id = i, Name = vm.name, OperationalStatus = vm.status or "Ok",
             State = calls.enum(vm.state, STATES[vm.state]), ReplicationMode = calls.enum(mode, MODES[mode]) }))
     end
 end

@@ -34,7 +34,7 @@ struct hook {
     void *ended_arg;
     int n_ok, n_failed, n_unknown, n_skipped, n_untested, first_exit_code;
     uint64_t programs_hash;
-    bool is_test, truncated;
+    bool is_test, truncated, may_miss_migration;
     struct text summary, out, err;
 };
 
@@ -118,13 +118,15 @@ static void collect_program(struct hook *hook, struct hooks_file *file, const ch
 
         snprintf(why, sizeof why, "can't be run: %s", file->why);
         report_rejected(hook, file->name, why);
-    } else if (hook->is_test && !hooks_supports_test(hook->directory, file->name)) {
+    } else if (hook->is_test && !hooks_has_line(hook->directory, file->name, HOOKS_TEST_LINE)) {
         report_untested(hook, file->name);
     } else if (hook->n == HOOKS_MAX) {
         report_rejected(hook, file->name, "refused: there are too many hooks");
     } else {
         if (hooks_event_kind(hook->event) == HOOKS_CONFIRM) {
             hook->programs_hash = hooks_hash(hook->programs_hash, hook->directory, file->name);
+            hook->may_miss_migration |=
+                !hooks_has_line(hook->directory, file->name, HOOKS_FOLLOWS_LINE);
         }
         hook->name[hook->n++] = file->name;
         file->name = NULL;
@@ -247,6 +249,7 @@ static void finish_request(struct hook *hook)
 
     copy_output(hook, &result);
     result.programs_hash = (uint32_t)hook->programs_hash;
+    result.follows_machine = hook->programs_hash != 0 && !hook->may_miss_migration;
     if (hook->n_failed > 0) {
         result.outcome = WORLD_FAIL;
         result.code = hook->first_exit_code;

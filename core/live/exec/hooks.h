@@ -17,7 +17,11 @@
 #define HOOKS_GROUPS_MAX 64   /* maximum supplementary groups of the hook user */
 #define HOOKS_WHY_MAX    512
 #define HOOKS_OUTPUT_MAX 8192 /* bytes kept of a hook's stdout, and of its stderr */
-#define HOOKS_TEST_LINE  "# baton: supports BATON_TEST"
+
+/* Other hooks may ignore BATON_TEST and really act, so Baton never tests them on its own. */
+#define HOOKS_TEST_LINE "# baton: supports BATON_TEST"
+/* A hook in fence-status.d would know if a virtual machine ran on another host. */
+#define HOOKS_FOLLOWS_LINE "# baton: follows the machine"
 
 /* ---- Events ---- */
 
@@ -85,9 +89,8 @@ struct hooks_folder {
 void hooks_scan_directory(const char *path, struct hooks_folder *folder);
 void hooks_folder_fini(struct hooks_folder *folder);
 
-/* Returns true if the hook has HOOKS_TEST_LINE in its first 4 KiB. Other hooks may ignore
- * BATON_TEST and really act, so Baton never tests them on its own. */
-bool hooks_supports_test(const char *directory, const char *name);
+/* Returns true if the hook has this whole line in its first 4 KiB, below the first line. */
+bool hooks_has_line(const char *directory, const char *name, const char *line);
 
 /* Continues `hash` over a hook, so that an edit changes the result. Copies of a script on several
  * controllers give the same result, unless the script is very long or can't be read. */

@@ -191,13 +191,14 @@ static void read_beginning(const char *path, char *text, size_t size)
     text[got > 0 ? got : 0] = '\0';
 }
 
-bool hooks_supports_test(const char *directory, const char *name)
+bool hooks_has_line(const char *directory, const char *name, const char *line)
 {
-    char path[4096], text[4096];
+    char path[4096], text[4096], wanted[128];
 
     snprintf(path, sizeof path, "%s/%s", directory, name);
     read_beginning(path, text, sizeof text);
-    return strstr(text, "\n" HOOKS_TEST_LINE "\n") != NULL;
+    snprintf(wanted, sizeof wanted, "\n%s\n", line);
+    return strstr(text, wanted) != NULL;
 }
 
 uint64_t hooks_hash(uint64_t hash, const char *directory, const char *name)

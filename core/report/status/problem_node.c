@@ -304,8 +304,31 @@ static bool is_changing_role(const json_t *group, const json_t *node)
     return takes_part && !member_equals(node, "healthy", "no") && !problem_has_status_error(node);
 }
 
+/* Reads the probe of lua/fences/shut_fence.lua. Returns false if no fence is shut. */
+static bool describe_shut_fence(const json_t *group, const json_t *node, struct problem *problem)
+{
+    const json_t *probe = find_item(node, "probes", "name", "fence_shut");
+    const char *name = get_string(node, "name");
+
+    if (!member_equals(probe, "role", "power") || !member_equals(probe, "status", "fail")) {
+        return false;
+    }
+    APPEND(problem->cause, "%s is fenced, and %s.", name, get_string(probe, "detail"));
+    APPEND(
+        problem->advice,
+        "Reset %s before anybody opens the fence. Baton opens it when it sees a new boot, or "
+        "after: "
+        "baton confirm-stopped %s %s%s --reason reset",
+        name, get_string(group, "name"), name,
+        member_equals(node, "status", "unknown") ? "" : " --force");
+    return true;
+}
+
 static void describe_impaired(const json_t *group, const json_t *node, struct problem *problem)
 {
+    if (describe_shut_fence(group, node, problem)) {
+        return;
+    }
     problem_describe_node(group, node, problem);
     if (member_is_true(node, "replaced")) {
         APPEND(
@@ -318,7 +341,7 @@ static void describe_impaired(const json_t *group, const json_t *node, struct pr
             problem->advice, "Repair %s: until then it can't take over.", get_string(node, "name"));
     } else if (member_equals(node, "status_why", "fenced")) {
         APPEND(
-            problem->advice, "Bring %s back: until then it can't take over.",
+            problem->advice, "Bring %s back, with a new boot: until then it can't take over.",
             get_string(node, "name"));
     }
 }

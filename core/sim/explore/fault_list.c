@@ -62,7 +62,8 @@ static const struct fault_spec story_specs[] = {
     {SIM_SLOW_SHARE, 15},
 };
 
-#define POWER ".power" /* marks the effect names of power fencing, as in "server01.power.off" */
+#define POWER   ".power"   /* marks the effect names of power fencing, as in "server01.power.off" */
+#define TRAFFIC ".traffic" /* the same for a fence that shuts a port */
 
 /* ---- Adding actions ------------------------------------------------------------------------ */
 
@@ -240,7 +241,10 @@ static void add_faults_of_kind(
     case SIM_SHAPE_ACTION:
     case SIM_SHAPE_ACTION_TIME:
         for (int i = 0; i < player->n_effects; i++) {
-            if (strstr(player->effect[i], POWER) == NULL || spec->kind != SIM_ACTION_LIES) {
+            bool is_fence = strstr(player->effect[i], POWER) != NULL ||
+                            strstr(player->effect[i], TRAFFIC) != NULL;
+
+            if (!is_fence || spec->kind != SIM_ACTION_LIES) {
                 add_command_fault(fault_list, sim, spec, player->effect[i]);
             }
         }

@@ -69,9 +69,14 @@ void player_repair_faults(struct player *player, struct verdict *verdict)
     fault_list_init_action(&action, SCENARIO_FAULT);
     for (int i = 0; i < sim->n_nodes && !verdict_ends_run(verdict); i++) {
         action.fault.place = SIM_NODE + i;
-        /* A node that was cut off from the file share needs a reboot. */
-        if (sim->node[i].on && sim->node[i].share_cut && sim->has_share) {
+        /* A node that was cut off from the file share or the network needs a reboot. */
+        if (sim->node[i].on && sim->node[i].share_cut &&
+            (sim->has_share || sim->node[i].traffic_cut)) {
             action.fault.kind = SIM_CRASH;
+            inject_repair(player, &action, verdict);
+        }
+        if (sim->node[i].traffic_cut) { /* A second link lets Baton see the new boot. */
+            action.fault.kind = SIM_PLUG_IN;
             inject_repair(player, &action, verdict);
         }
         if (!sim->node[i].on || sim->node[i].hung) { /* a fence may have switched the node off */

@@ -77,7 +77,7 @@ bool ability_can_fence(const struct sim *sim)
         }
     }
     for (int i = 0; i < sim->n_nodes; i++) {
-        if (sim->node[i].fence.is_misdirected) {
+        if (sim->node[i].fence.is_misdirected || sim->node[i].fence.is_at_old_host) {
             return false;
         }
     }

@@ -87,8 +87,7 @@ void exclusion_restore_access(struct sim *sim, int node)
     if (sim->unsafe.at_ms < 0 && find_activity(sim, node, sim->now_ms, conflict, sizeof conflict)) {
         sim->unsafe.at_ms = sim->now_ms;
         snprintf(
-            sim->unsafe.text, sizeof sim->unsafe.text, "access to the share was restored while %s",
-            conflict);
+            sim->unsafe.text, sizeof sim->unsafe.text, "a fence was opened while %s", conflict);
     }
 }
 

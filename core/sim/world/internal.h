@@ -588,6 +588,9 @@ enum baton_err fault_targets_check_address(
     const struct sim *sim, const char *ip, struct baton_error *error);
 bool fault_targets_has_command(const struct sim *sim, const char *effect);
 void fault_apply(struct sim *sim, const struct sim_fault *fault);
+void fault_set_unplugged(struct sim *sim, int place, bool unplugged);
+/* Ends the hang of a node. One that is suspended beyond its lease fences itself. */
+void fault_resume_node(struct sim *sim, int node);
 
 /* ---- digest.c, store_digest.c ---- */
 

@@ -289,6 +289,9 @@ void lifecycle_update(struct sim *sim)
         if (!at->on && at->reboots && at->off_ms + REBOOT_MS < due_ms) {
             due_ms = at->off_ms + REBOOT_MS;
         }
+        if (at->resumes_ms != 0 && at->resumes_ms < due_ms) {
+            due_ms = at->resumes_ms;
+        }
         if (!at->on || at->hung) {
             continue;
         }
@@ -316,6 +319,9 @@ void lifecycle_run_due_jobs(struct sim *sim)
 
         if (!at->on && at->reboots && at->off_ms + REBOOT_MS <= sim->now_ms) {
             model_boot_node(sim, node);
+        }
+        if (at->resumes_ms != 0 && at->resumes_ms <= sim->now_ms) {
+            fault_resume_node(sim, node);
         }
         if (!at->on || at->hung) {
             continue;

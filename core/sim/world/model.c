@@ -346,7 +346,7 @@ void model_power_off_node(struct sim *sim, int node)
     at->arp_reply_lost = at->has_permit = false;
     at->role = SIM_ROLE_NONE;
     at->packages_locked = at->reloaded = false;
-    at->newest_operation_ms = at->upgrade_ms = 0;
+    at->newest_operation_ms = at->upgrade_ms = at->resumes_ms = 0;
     at->watcher.stopping = false;
     watcher_disarm(&at->watcher);
     sim->inside->starts[node] = false;

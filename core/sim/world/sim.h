@@ -173,6 +173,7 @@ enum sim_fault_kind {
     SIM_BLIND_FENCE,     /* the fence's status says "off" for every node */
     SIM_MISDIRECT_FENCE, /* a node's fence controls another machine, which is off after `ms` */
     SIM_DELAY_FENCE,     /* the answer of the fence's status about a node arrives `ms` late */
+    SIM_MIGRATE,         /* a virtual machine pauses for `ms`, and goes on on another host */
     SIM_FENCE_WORKS,
     SIM_LOCAL_DATA, /* the service keeps its data in a file on the server that runs it */
     SIM_SHARED_DATA,
@@ -196,7 +197,7 @@ enum sim_fault_kind {
     SIM_RESTORE_STORE_LATE, /* etcd is back; leases that ran out meanwhile expire at once */
     SIM_ROLL_BACK_STORE,    /* etcd reverts to its state before ownership was last granted */
 };
-#define SIM_FAULTS          104
+#define SIM_FAULTS          105
 #define SIM_SLOW_SERVICE_MS 10000 /* typical delay if a name server is down */
 
 struct sim_fault {
@@ -419,6 +420,7 @@ struct sim_node {
     enum sim_system system;    /* operating system; programs for the other system fail */
     bool delays_writes, dirty; /* dirty: cached writes have not reached the share yet */
     bool share_cut;            /* the file server drops the node's packets, also after a reboot */
+    bool traffic_cut;          /* a fence has shut its port at the switch; implies `share_cut` */
     bool arp_reply_lost; /* the node held an address, but its ARP reply did not reach the prober */
     bool excused;        /* this node is exempt from the split-brain check */
     bool shuts_down, stopped_at_shutdown;
@@ -432,7 +434,10 @@ struct sim_node {
         bool is_misdirected;
         int64_t other_off_ms; /* from when the machine that the fence then controls is off */
         int64_t delay_ms;
+        bool has_migrated;
+        bool is_at_old_host; /* the fence that was asked last, and would switch the node off */
     } fence;
+    int64_t resumes_ms; /* when the pause of a migration ends; 0: there is none */
     struct sim_watcher watcher;
     int64_t newest_operation_ms; /* start time of the newest operation seen since the node booted */
     /* when the node last began to hang; total duration of its earlier hangs */
@@ -519,6 +524,7 @@ void sim_add_stub(struct sim *sim, const struct sim_stub *stub);
 struct sim_hooks {
     const char *(*list)(void *arg, const char *event);
     void *arg;
+    bool misses_migration; /* a program in fence-status.d does not follow the machine */
 };
 
 static inline bool sim_lacks_hook(const struct sim_hooks *hooks, const char *event)

@@ -214,6 +214,8 @@ static void complete_request(struct sim *sim, struct event *ending)
             result.out = get_http_body(&event);
             result.out_len = strlen(result.out);
         }
+        result.follows_machine =
+            event.kind == EVENT_HOOK && event.op == HOOK_STATUS && !sim->hooks.misses_migration;
         stub_apply(&event, &result, text);
         if (event.kind != EVENT_SLEEP && !sim_request_is_long_poll(&event)) {
             trace_response(sim, &event, &result);

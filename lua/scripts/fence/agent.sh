@@ -5,8 +5,11 @@
 #
 #   status  exits with 0 if the machine is on or can resume, and with 3 only if it is proven off
 #   off     exits with 0 if it has switched the machine off, and with 3 if the machine was found off
-#   on      exits with 0 if the machine is on
+#   on      exits with 0 if the machine is on. It refuses an agent that marks itself as cutting the traffic
+#   reopen  is "on" for any agent
 #   check   exits with 0 if the agent could prove a power-off. It changes nothing
+#
+# The first line of the output is "agent=NAME cuts=power|traffic|unknown", from the agent's metadata.
 agent=$1 action=$2 seconds=$4 history=$5
 parameters=$(
     cat
@@ -27,6 +30,8 @@ esac
 metadata=$(echo action=metadata | "$agent" 2>/dev/null)
 known=$(printf '%s\n' "$metadata" | sed -n 's/.*<parameter name="\([^"]*\)".*/\1/p' | tr - _)
 given=$(printf '%s\n' "$parameters" | sed 's/=.*//' | tr - _)
+# Prints each start tag of the metadata with this name on one line, with its attributes in double quotes.
+list_tags() { printf '%s' "$metadata" | tr "\n\t\r'<" '   "\n' | sed 's/ *= */=/g' | grep "^$1 "; }
 is_known() { printf '%s\n' "$known" | grep -qxF -- "$1"; }
 is_given() { printf '%s\n' "$given" | grep -qxF -- "$1"; }
 
@@ -79,7 +84,7 @@ confirm_never() {
 }
 
 # The agents whose "off" is no proof, as of fence-agents 4.12 to 4.17. The metadata names the agent behind a wrapper.
-name=$(printf '%s\n' "$metadata" | sed -n 's/.*<resource-agent name="\([^"]*\)".*/\1/p')
+name=$(list_tags resource-agent | sed -n 's/.* name="\([^" ]*\)".*/\1/p' | head -n 1)
 program=$(readlink -f "$program")
 confirm=confirm_always api='' doubt='' is_silent=''
 # shellcheck disable=SC2034  # hypervisor_api.sh reads $api
@@ -95,6 +100,7 @@ case "$name ${agent##*/} ${program##*/}" in
 *fence_amt_ws*) ;;
 *fence_amt*) doubt="sleeps" ;;
 *fence_lpar* | *fence_ibmz* | *fence_cisco_ucs*) doubt="is in an unusual or unknown state" ;;
+*fence_zvmip*) doubt="runs on another member of the cluster" ;;
 *fence_sbd*) doubt="has not read its message yet" ;;
 *fence_compute* | *fence_evacuate* | *fence_crosslink* | *fence_heuristics_ping*)
     fail "${agent##*/} switches no machine off; use another fence agent"
@@ -102,11 +108,22 @@ case "$name ${agent##*/} ${program##*/}" in
 esac
 [ -z "$doubt" ] || confirm=confirm_never
 
+# An agent that only cuts the traffic has Pacemaker run "on" at a node's start, and can't reboot.
+if list_tags action | grep ' name="on"' | grep -Eq ' (automatic|required)="(1|true|yes|on)"'; then
+    cuts=traffic
+elif list_tags action | grep -q ' name="reboot"'; then
+    cuts=power
+else
+    cuts=unknown
+fi
+echo "agent=$name cuts=$cuts"
+
 switch_off() {
     # These agents don't tell whether the action off has done anything.
     if [ -n "$is_silent" ] && ! read_agent_status; then
         confirm_never off
     fi
+    [ $confirm != confirm_by_virsh ] || refuse_migration
     set --
     if is_known power_timeout && ! is_given power_timeout; then
         set -- "power_timeout=$seconds"
@@ -136,7 +153,8 @@ status)
     ;;
 off) switch_off ;;
 check) $confirm check ;;
-on)
+on | reopen)
+    [ "$action $cuts" != 'on traffic' ] || fail "${agent##*/} has only cut the traffic, and the machine was not reset"
     run_agent on
     [ $code = 0 ] || fail "$last"
     ;;

@@ -173,6 +173,8 @@ class Proxmox(Server):
         if self.call("GET", self.path + "/status/current")["status"] != "stopped":
             return "on"
         config = self.call("GET", self.path + "/config?current=1")
+        if config.get("lock") == "migrate":
+            raise OSError("the machine is being migrated, and may run on another node")
         if "vmstate" in config or config.get("lock") in ("suspending", "suspended"):
             return "suspended"
         return "off"
@@ -211,5 +213,5 @@ try:
             server.log_out()
 except Exception as error:
     detail = "unexpected or missing value %s" % error if isinstance(error, KeyError) else error
-    sys.exit("the machine may be suspended; the API of the hypervisor failed: %s" % detail)
+    sys.exit("the machine may be suspended or migrated; the API of the hypervisor failed: %s" % detail)
 '

@@ -10,9 +10,20 @@ fail() {
 }
 
 command -v ipmitool >/dev/null || fail "ipmitool is not installed on the controller"
-# Older BMCs never answer ipmitool's first request, so ipmitool's own retries would slow down every call.
-run_ipmitool() { output=$(ipmitool -E -N 1 -R 1 "$@" chassis power "$action" 2>&1 </dev/null); }
-run_ipmitool "$@" || run_ipmitool "$@" || fail "$output"
+run_ipmitool() { output=$(ipmitool -E "$@" chassis power "$action" 2>&1 </dev/null); }
+
+# ipmitool chooses between the cipher suites 17 and 3 by a request that older BMCs never answer, and waits for all its
+# retries. So the first attempt names the suite. It is also short, because a server without power has no BMC either, and
+# the next fence waits. Only a BMC that has answered gets a second, patient attempt.
+if ! run_ipmitool -v -C 17 -N 2 -R 1 "$@"; then
+    case $output in
+    *'Get Auth Capabilities'* | *'Get Channel Authentication Capabilities'*)
+        fail "the BMC does not answer: $(printf '%s\n' "$output" | tail -n 1)"
+        ;;
+    *'Error in open session response'*) set -- -C 3 "$@" ;;
+    esac
+    run_ipmitool -N 4 -R 2 "$@" || fail "$output"
+fi
 [ "$action" = status ] || exit 0
 case $output in
 *"Chassis Power is on"*) exit 0 ;;

@@ -1,8 +1,13 @@
 # shellcheck shell=sh disable=SC2154  # agent.sh sets the variables
-# Confirms the "off" of fence_virsh, which says that of a saved or sleeping machine, and of any output that it does not
-# recognize. Precedes agent.sh.
+# Confirms the "off" of fence_virsh, which says that of a saved, sleeping or migrated machine, and of any output that it
+# does not recognize. Precedes agent.sh.
 
-# Runs the given commands of virsh on the machine, and sets $state to on, managed-save, saved or off.
+# Runs the given commands of virsh on the machine, and sets $state to one of:
+#
+#   on, managed-save, saved   the machine runs here, or can resume
+#   migrating                 it is paused here, and another host may have resumed it
+#   off                       it has ended on this host
+#   unexplained               it does not run here, and may have left: libvirt forgets the reason when it restarts
 #
 # The agent's action list types "SUDO_PATH virsh list --all" into a shell on the host, and prints the second column of
 # the resulting table. A SUDO_PATH that ends with "#" therefore runs other commands with the fence's own login.
@@ -24,6 +29,8 @@ run_virsh() {
     said=$(printf '%s\n' "$output" | grep -E -m 1 '^(error|sudo|bash|State): ')
     if ! has_printed '^State: '; then
         fail "virsh dominfo gives no state; check that the fence's user can run it on the host (${said:-no error message})"
+    elif has_printed -Ex 'paused \((migrating|post-copy.*)\)'; then
+        state=migrating
     elif ! has_printed -x 'State: shut off'; then
         state=on
     elif has_printed -x 'Managed save: yes'; then
@@ -32,13 +39,31 @@ run_virsh() {
         fail "virsh does not tell whether the machine is saved ($said)"
     elif has_printed -x 'shut off (saved)'; then
         state=saved
-    else
+    elif has_printed -Ex 'shut off \((shutdown|destroyed|crashed|daemon|from snapshot)\)'; then
         state=off
+    else
+        state=unexplained
     fi
+}
+
+fail_if_elsewhere() {
+    case $state in
+    migrating | unexplained)
+        reason=$(printf '%s\n' "$output" | grep -E -m 1 '^(shut off|paused) \(')
+        fail "the host says \"$reason\", so the machine may run on another host"
+        ;;
+    esac
+}
+
+# A destroy at the end of a migration would end only the old copy, and leave the reason "destroyed".
+refuse_migration() {
+    run_virsh
+    fail_if_elsewhere
 }
 
 confirm_by_virsh() {
     run_virsh
+    [ "$1" = check ] || fail_if_elsewhere
     case "$1 $state" in
     'check '* | 'status on' | 'status managed-save') return 0 ;;
     *' off') return 3 ;;
@@ -50,7 +75,7 @@ confirm_by_virsh() {
     'off managed-save')
         run_virsh managedsave-remove
         case $state in
-        off | saved) return 0 ;; # libvirt keeps the reason "saved" after the image is removed.
+        off | saved | unexplained) return 0 ;; # libvirt keeps the old reason after the image is removed.
         esac
         ;;
     esac

@@ -13,6 +13,9 @@ function Find-Machine {
     if ("$($found[0].ReplicationMode)" -like '*Replica') { throw "'$name' is only a replica on this Hyper-V host" }
     if ($null -eq $found[0].State) { throw 'Windows reports no State of a virtual machine' }
     if ("$($found[0].State)" -eq 'OffCritical') { throw "'$name' is OffCritical: the Hyper-V host can't read its files" }
+    if ("$($found[0].State)" -eq 'Off' -and "$($found[0].OperationalStatus)" -like '*MigratingVirtualMachine*') {
+        throw "'$name' is being migrated, and may run on another Hyper-V host"
+    }
     $found[0]
 }
 

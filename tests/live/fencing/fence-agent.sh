@@ -11,6 +11,7 @@ build=$(cd "$1" && pwd) || exit 2
 sshd=
 UUID=6695eb01-f6a4-8304-79aa-97f2502e193f
 PMSUSPENDED='<test:runstate>7</test:runstate>' SAVED='<test:runstate>5</test:runstate>'
+SHUT_OFF=$SAVED PAUSED='<test:runstate>3</test:runstate>'
 MANAGED_SAVE="$SAVED<test:hasmanagedsave>yes</test:hasmanagedsave>"
 
 stop_host() {
@@ -144,7 +145,8 @@ timeouts() {
 }
 
 # The test driver forgets its state with each process, so the host's virsh first repeats all earlier changes. That
-# driver can't load the reason "saved", and virsh's own save may hang on it, so the script supplies this reason.
+# driver can't load the reason "saved", and virsh's own save may hang on it, so the script supplies the reason in the
+# file "reason" wherever the driver knows none.
 start_host() {
     local try
     mkdir -p "$work/host" /run/sshd
@@ -156,7 +158,7 @@ command=
 for word; do command="$command \"$word\""; done
 output=$(/usr/bin/virsh -c "test://$PWD/node.xml" "$(cat changes) echo NOW; $command" 2>&1)
 code=$?
-printf '%s\n' "$output" | sed '0,/^NOW/d; s/^shut off (unknown)/shut off (saved)/'
+printf '%s\n' "$output" | sed -E "0,/^NOW/d; s/^(shut off|paused) \(unknown\)/\1 ($(cat reason))/"
 case $1 in start | destroy | managedsave-remove) printf '%s;' "$command" >>changes ;; esac
 exit $code
 END
@@ -179,7 +181,7 @@ END
     exit 2
 }
 
-# virtual_machine NAME [STATE_OF_VM1]: resets the host, and configures a fence for this machine.
+# virtual_machine NAME [STATE_OF_VM1 [REASON]]: resets the host, and configures a fence for this machine.
 virtual_machine() {
     local domain='<memory>8192</memory><os><type>hvm</type></os></domain>'
     cat >"$work/host/node.xml" <<END
@@ -189,11 +191,16 @@ virtual_machine() {
 </node>
 END
     : >"$work/host/changes"
+    echo "${3:-saved}" >"$work/host/reason"
     rm -f "$work"/host/refuses-*
     configure "$(element "agent=\"fence_virsh\" timeout=\"120\"" plug "$1" vm2 ip 127.0.0.1 ipport "$port" \
         username root identity_file "$work/key" ssh_path "$work/ssh" login_timeout 30 shell_timeout 30 power_timeout 2)"
 }
 machine_has() { "$work/host/virsh" dominfo "$1" | tr -s ' ' | grep -x "$2"; } # NAME LINE
+leave_host() { # STATE REASON
+    echo "$2" >"$work/host/reason"
+    sed -i "s,</uuid>,&$1," "$work/host/node.xml"
+}
 
 libvirt() {
     start_host
@@ -218,6 +225,15 @@ libvirt() {
     ok "a saved machine whose image stays is not off" is_no_proof "the machine can resume"
     virtual_machine vm1 "$SAVED"
     ok "nor is one that was saved to a file" is_no_proof "virsh restore"
+
+    virtual_machine vm1
+    ok "a migrated machine is not off, although its fence has said on" is_blocked_after "shut off (migrated)" \
+        leave_host "$SHUT_OFF" migrated
+    virtual_machine vm1 "$SHUT_OFF" unknown
+    ok "nor is one whose host has forgotten the reason" preflight_reports "may run on another host"
+    virtual_machine vm1 "$PAUSED" migrating
+    ok "nor is one whose migration is ending" is_no_proof "paused (migrating)"
+    ok "... and its old copy is not destroyed" not grep destroy "$work/host/changes"
 
     virtual_machine vm1
     touch "$work/host/refuses-destroy"
@@ -246,6 +262,10 @@ example_hook() {
     ok "... so that it can't resume" machine_has vm1 "Managed save: no"
     virtual_machine vm1 "$SAVED"
     ok "it fails for a machine that was saved to a file" not run_hook
+    virtual_machine vm1 "$SHUT_OFF" migrated
+    ok "it fails for a machine that was migrated" not run_hook
+    virtual_machine vm1 "$PAUSED" migrating
+    ok "... or is about to be" not run_hook
 }
 
 # shellcheck disable=SC2016  # The password must arrive as it is.

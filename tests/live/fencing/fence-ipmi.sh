@@ -24,6 +24,7 @@ start_bmc() {
 #!/bin/sh
 here=$(dirname "$0")
 shift
+[ ! -e "$here/slow" ] || sleep 2.5
 case $1 in
 get) [ -e "$here/off" ] && echo power:0 || echo power:1 ;;
 set)
@@ -111,6 +112,12 @@ ok "baton add sets the fence up" add_changes true "${bmcs[@]}"
 ok "... with a private password" test "$(stat -c %a "$work/files-fence.secret")" = 600
 ok "... once" add_changes false "${bmcs[@]}"
 ok "... and notices another password" add_is_refused "another password" "${bmcs[@]}" --fence-password-file "$work/wrong"
+
+touch "$work/bmc/slow"
+configure "$(element 20)"
+ok "a BMC that needs 2.5 s for each command still fences" is_fenced
+ok "... and switches the server on again" wait_for 60 test ! -e "$work/bmc/off"
+rm "$work/bmc/slow"
 
 touch "$work/bmc/stuck"
 configure "$(element 20)"

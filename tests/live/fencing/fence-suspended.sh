@@ -91,6 +91,8 @@ vsphere() {
 proxmox() {
     local login=(ip=127.0.0.1 plug=101 shell_timeout=30)
     hypervisor fence_pve "${login[@]}" ssl_insecure=1 pve_node_auto=1
+    machine off migrating
+    ok "a machine that is being migrated is not off" exits 1 status "may run on another node"
     machine on
     parameters=("${login[@]}" pve_node=pve1)
     ok "an unknown certificate gets no password" exits 1 check CERTIFICATE_VERIFY_FAILED
@@ -155,8 +157,8 @@ case $(cat) in
 *action=off) [ "${0##*/}" = fence_xvm ] || echo "Success: Already OFF" ;;
 esac
 END
-    for name in vbox vmware vmware_vcloud azure_arm lpar ibmz skalar nutanix_ahv ovm amt cisco_ucs sbd xvm crosslink \
-        heuristics_ping compute ipmilan; do
+    for name in vbox vmware vmware_vcloud azure_arm lpar ibmz skalar nutanix_ahv ovm amt cisco_ucs sbd xvm zvmip \
+        crosslink heuristics_ping compute ipmilan; do
         install "$work/always-off" "$work/fence_$name"
         agent=$work/fence_$name
         [ $name != ipmilan ] || break

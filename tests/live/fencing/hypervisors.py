@@ -165,10 +165,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if self.command == "PUT" and form == {"delete": ["vmstate"]} and read("power") == "suspended":
             power_off()
         machine = {"vmid": 101, "name": "vm1", "node": "pve1", "status": status}
+        stopped = {"lock": "migrate"} if read("fault") == "migrating" else {}
         answers = {
             "nodes": [{"node": "pve1"}], "nodes/pve1/qemu": [machine], "cluster/resources": [machine],
             "nodes/pve1/qemu/101/status/current": machine, "nodes/pve1/qemu/101/status/stop": "UPID",
-            "nodes/pve1/qemu/101/config": choose({}, {"vmstate": "local:vm-101-state-suspend"}, {}),
+            "nodes/pve1/qemu/101/config": choose({}, {"vmstate": "local:vm-101-state-suspend"}, stopped),
         }
         return 200 if path in answers else 500, {"data": answers.get(path)}
 

@@ -9,6 +9,7 @@ cat >"$LAB_DIR/agent" <<END
 #!/bin/sh
 eval "\$(cat)"
 case \$action in
+metadata) echo '<resource-agent name="switch"><actions><action name="reboot"/></actions></resource-agent>' ;;
 off) "$LAB_DIR/lab" power-off "\$plug" ;;
 on) touch "$LAB_DIR/\$plug.wanted" ;;
 status) ! "$LAB_DIR/lab" is-off "\$plug" || { echo "Status: OFF"; exit 2; } ;;

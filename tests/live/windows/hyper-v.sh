@@ -97,6 +97,8 @@ retry_with 'lab.hv01.vms = { { name = "server01", state = "Off" }, lab.one }'
 require "two virtual machines of the same name block the failover" is_blocked_by "several virtual machines named 'server01'"
 retry_with 'lab.hv01.vms = { { name = "server01", state = "Off", replication = "Replica" } }'
 require "a replica blocks the failover" is_blocked_by "only a replica"
+retry_with 'lab.hv01.vms = { { name = "server01", state = "Off", status = "InService MigratingVirtualMachine" } }'
+require "so does the old copy of a migration" is_blocked_by "is being migrated"
 retry_with 'lab.hv01.vms, lab.hv01.faults["remove-vmsavedstate"] = { lab.one }, "denied"'
 require "a saved state that can't be deleted blocks the failover" is_blocked_by "Access is denied"
 retry_with 'lab.hv01.faults = {}'

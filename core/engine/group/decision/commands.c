@@ -299,6 +299,10 @@ static enum baton_err execute_confirm_stopped(
     if (g->intent.target == node) {
         intent_end_move(g, fx, false, why);
     }
+    /* This opens a shut fence. A confirmation that ends a wait may rest on that very fence. */
+    if (group_node_is_clear(n)) {
+        n->confirmed_ms = g->now_ms;
+    }
     belief_apply(g, fx, node, EVIDENCE_FENCED);
     fencing_token_forget(g, node);
     effects_add_note(g, fx, node, GROUP_NOTE_CONFIRMED, why);

@@ -476,4 +476,8 @@ void request_push_result(lua_State *L, const struct world_result *result)
         lua_pushinteger(L, result->programs_hash);
         lua_setfield(L, -2, "programs_hash");
     }
+    if (result->follows_machine) {
+        lua_pushboolean(L, true);
+        lua_setfield(L, -2, "follows_machine");
+    }
 }

@@ -31,8 +31,9 @@ static const char *read_action(
     lua_State *L, int index, const char *list, int number, struct group_action_rules *rules)
 {
     static const char *const keys[] = {
-        "name",   "run",        "status", "effect",        "deadline", "attempts", "retry",
-        "is_off", "powers_off", "",       "is_fence_hook", "proof",    NULL,
+        "name",     "run",           "status",          "effect",     "deadline",
+        "attempts", "retry",         "is_off",          "powers_off", "follows_machine",
+        "",         "is_fence_hook", "confirms_itself", "proof",      NULL,
     };
     bool has_run, has_status;
     const char *effect;

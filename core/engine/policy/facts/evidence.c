@@ -441,6 +441,22 @@ static int get_machine(lua_State *L)
     return 1;
 }
 
+/* Implements get_confirmation(node): pushes the time, as of now(), at which an operator last
+ * confirmed the stop of a node that was fenced already; or nil. [-0, +1] MAY_THROW */
+static int get_confirmation(lua_State *L)
+{
+    struct policy *policy = host_get_policy(L);
+    int64_t confirmed_ms = policy->group->node[check_node(L, 1)].confirmed_ms;
+
+    memo_mark_uncacheable(policy);
+    if (confirmed_ms == 0) {
+        lua_pushnil(L);
+    } else {
+        lua_pushnumber(L, (lua_Number)confirmed_ms / 1000);
+    }
+    return 1;
+}
+
 /* Implements set_early_work(node, "ask" or "listen", can). [-0, +0] MAY_THROW */
 static int set_early_work(lua_State *L)
 {
@@ -465,6 +481,7 @@ void evidence_register_functions(lua_State *L)
         {"get_report", get_report},
         {"get_boot", get_boot},
         {"get_machine", get_machine},
+        {"get_confirmation", get_confirmation},
         {"set_early_work", set_early_work},
         {"is_as_expected", is_as_expected},
         {"is_switched_on_by_others", is_switched_on_by_others},

@@ -117,6 +117,9 @@ static uint64_t hash_node(uint64_t hash, const struct sim *sim, int at)
         hash = digest_mix(hash, (uint64_t)node->fence.other_off_ms);
         hash = digest_mix(hash, (uint64_t)node->fence.delay_ms << 1 | node->fence.is_misdirected);
     }
+    if (node->fence.has_migrated) {
+        hash = digest_mix(hash, (uint64_t)node->resumes_ms << 1 | node->fence.is_at_old_host);
+    }
     if (node->shuts_down || node->reboots) {
         hash = digest_mix(
             hash, node->off_ms == GROUP_NEVER_MS ? 1 : (uint64_t)(node->off_ms - sim->now_ms) << 1);

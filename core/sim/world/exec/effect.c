@@ -92,7 +92,8 @@ static void apply_to_resources(
 
 void effect_fence_node(struct sim *sim, struct event *event, int node)
 {
-    if (sim->fence == SIM_FENCE_FAILS) {
+    if (sim->fence == SIM_FENCE_FAILS ||
+        (node != GROUP_NOBODY && sim->node[node].fence.is_at_old_host)) {
         event->end = END_UNFENCED;
         event->code = 1;
     } else if (sim->fence == SIM_FENCE_LIES && node != GROUP_NOBODY) {
@@ -131,7 +132,8 @@ static bool apply_power_command(
 }
 
 /* Handles an effect such as "server01.share_access.off", which the controller sends to the file
- * server. Returns false for any other effect. */
+ * server, or "server01.traffic.off" for the node's port at its switch. Returns false for any other
+ * effect. */
 static bool apply_access_command(
     struct sim *sim, struct event *event, const char *resource, const char *verb)
 {
@@ -139,7 +141,8 @@ static bool apply_access_command(
     const char *what = action_split(resource, name);
     int node = what != NULL ? names_find(NODES_OF(sim), name) : GROUP_NOBODY;
 
-    if (node == GROUP_NOBODY || strcmp(what, "share_access") != 0) {
+    if (node == GROUP_NOBODY ||
+        (strcmp(what, "share_access") != 0 && strcmp(what, "traffic") != 0)) {
         return false;
     }
     if (sim->fence == SIM_FENCE_FAILS) {
@@ -153,6 +156,10 @@ static bool apply_access_command(
         sim_exempt_node(sim, node);
     } else {
         sim->node[node].share_cut = true;
+    }
+    if (strcmp(what, "traffic") == 0) {
+        sim->node[node].traffic_cut = sim->node[node].share_cut;
+        fault_set_unplugged(sim, SIM_NODE + node, sim->node[node].traffic_cut);
     }
     availability_refresh(sim, SERVE_BY_FAULT);
     event->applied = true;

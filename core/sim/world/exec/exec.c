@@ -66,6 +66,11 @@ void exec_run_request(struct sim *sim, struct event *event)
     } else if (event->kind == EVENT_PROBE) {
         run_http_request(sim, event, status);
     } else if (event->kind == EVENT_HOOK) {
+        if (event->op == HOOK_STATUS) {
+            struct sim_node *at = &sim->node[event->node];
+
+            at->fence.is_at_old_host = at->fence.has_migrated && sim->hooks.misses_migration;
+        }
         if (event->op == HOOK_VETO && sim->veto) {
             event->end = END_VETO;
             event->code = 1;

@@ -75,7 +75,29 @@ bool query_is_reported_on(const struct sim *sim, int node)
     const struct sim_node *at = &sim->node[node];
     bool is_on = at->fence.is_misdirected ? sim->now_ms < at->fence.other_off_ms : at->on;
 
-    return is_on && !sim->fence_is_blind;
+    return is_on && !sim->fence_is_blind && !at->fence.is_at_old_host;
+}
+
+/* Returns true for the status of a power fence. After a migration, "power" still knows the machine,
+ * "host" fails, and "old_host" says off. */
+static bool is_power_query(const char *what)
+{
+    return strcmp(what, "power") == 0 || strcmp(what, "host") == 0 || strcmp(what, "old_host") == 0;
+}
+
+static void query_power(
+    struct sim *sim, struct event *event, int node, const char *what, const char *verb, bool *yes)
+{
+    struct sim_node *at = &sim->node[node];
+
+    at->fence.is_at_old_host = at->fence.has_migrated && strcmp(what, "power") != 0;
+    if (query_is_fence_broken(sim) || (at->fence.is_at_old_host && strcmp(what, "host") == 0)) {
+        event->end = END_FAILS;
+        return;
+    }
+    *yes = query_is_reported_on(sim, node) == (strcmp(verb, "off") != 0);
+    event->late_ms += at->fence.delay_ms;
+    event->code = 3;
 }
 
 /* Answers a query about another node, such as "server01.power.off" or "server01.address.up".
@@ -90,13 +112,9 @@ static bool query_other_node(
         return false;
     }
     event->code = 1;
-    if (strcmp(what, "power") == 0 && query_is_fence_broken(sim)) {
-        event->end = END_FAILS;
-    } else if (strcmp(what, "power") == 0) {
-        *yes = query_is_reported_on(sim, node) == (strcmp(verb, "off") != 0);
-        event->late_ms += sim->node[node].fence.delay_ms;
-        event->code = 3;
-    } else if (strcmp(what, "share_access") == 0) {
+    if (is_power_query(what)) {
+        query_power(sim, event, node, what, verb, yes);
+    } else if (strcmp(what, "share_access") == 0 || strcmp(what, "traffic") == 0) {
         *yes = !sim->node[node].share_cut;
         event->code = 3;
     } else if (action_reaches_node(sim, event, node)) {

@@ -91,6 +91,7 @@ static const struct sim_fault_definition rows[SIM_FAULTS] = {
     { SIM_BLIND_FENCE, "blind_fence", SIM_SHAPE_NONE, false, SIM_FENCE_WORKS, false, 0, 0 },
     { SIM_MISDIRECT_FENCE, "misdirect_fence", SIM_SHAPE_NODE_TIME, false, SIM_MISDIRECT_FENCE, true, 0, 86400 },
     { SIM_DELAY_FENCE, "delay_fence", SIM_SHAPE_NODE_TIME, false, SIM_DELAY_FENCE, true, 0, 86400 },
+    { SIM_MIGRATE, "migrate", SIM_SHAPE_NODE_TIME, false, SIM_FENCE_WORKS, true, 0, 86400 },
     { SIM_FENCE_WORKS, "fence_works", SIM_SHAPE_NONE, true, SIM_FENCE_WORKS, false, 0, 0 },
     { SIM_LOCAL_DATA, "local_data", SIM_SHAPE_NONE, false, SIM_SHARED_DATA, false, 0, 0 },
     { SIM_SHARED_DATA, "shared_data", SIM_SHAPE_NONE, true, SIM_SHARED_DATA, false, 0, 0 },

@@ -21,7 +21,7 @@ static void set_daemons_hung(struct sim *sim, int place, bool hung)
     }
 }
 
-static void set_unplugged(struct sim *sim, int place, bool unplugged)
+void fault_set_unplugged(struct sim *sim, int place, bool unplugged)
 {
     sim->unplugged[place] = unplugged;
     for (int other = 0; other < SIM_NODE + sim->n_nodes; other++) {
@@ -53,12 +53,49 @@ static void rescue(struct sim *sim, int node)
     }
 }
 
+static void freeze_node(struct sim *sim, int node)
+{
+    if (sim->node[node].on && !sim->node[node].hung) {
+        sim->node[node].hung_at_ms = sim->now_ms;
+    }
+    sim->node[node].hung = sim->node[node].on;
+    set_daemons_hung(sim, SIM_NODE + node, sim->node[node].on);
+}
+
+void fault_resume_node(struct sim *sim, int node)
+{
+    sim->node[node].resumes_ms = 0;
+    if (watcher_is_overdue(sim, node)) {
+        watcher_handle_expiry(sim, node);
+        if (sim->node[node].system != SIM_WINDOWS) {
+            return;
+        }
+    }
+    if (sim->node[node].hung) {
+        sim->node[node].hung = false;
+        sim->node[node].suspended_ms += sim->now_ms - sim->node[node].hung_at_ms;
+        sim_resume_requests(sim, NULL, node);
+        set_daemons_hung(sim, SIM_NODE + node, false);
+    }
+}
+
+static void migrate_node(struct sim *sim, int node, int64_t pause_ms)
+{
+    struct sim_node *at = &sim->node[node];
+
+    at->fence.has_migrated = true;
+    if (at->on && !at->hung && pause_ms > 0) {
+        freeze_node(sim, node);
+        at->resumes_ms = sim->now_ms + pause_ms;
+    }
+}
+
 static void apply_node_fault(struct sim *sim, const struct sim_fault *fault)
 {
     int node = fault->place - SIM_NODE;
 
     if (fault->kind == SIM_UNPLUG || fault->kind == SIM_PLUG_IN) {
-        set_unplugged(sim, model_resolve_host(sim, fault->place), fault->kind == SIM_UNPLUG);
+        fault_set_unplugged(sim, model_resolve_host(sim, fault->place), fault->kind == SIM_UNPLUG);
         return;
     }
     if (fault->place == SIM_CONTROLLER && sim->home != GROUP_NOBODY) {
@@ -136,25 +173,16 @@ static void apply_node_fault(struct sim *sim, const struct sim_fault *fault)
     } else if (fault->kind == SIM_BLOCK_LOGIN) {
         sim->node[node].locked = sim->node[node].blocks_login = true;
     } else if (fault->kind == SIM_HANG) {
-        if (sim->node[node].on && !sim->node[node].hung) {
-            sim->node[node].hung_at_ms = sim->now_ms;
-        }
-        sim->node[node].hung = sim->node[node].on;
-        set_daemons_hung(sim, SIM_NODE + node, sim->node[node].on);
+        sim->node[node].resumes_ms = 0;
+        freeze_node(sim, node);
+    } else if (fault->kind == SIM_MIGRATE) {
+        migrate_node(sim, node, fault->ms);
     } else if (sim->node[node].old.exists) {
         model_restore_machine(sim, node);
     } else if (!sim->node[node].on) {
         model_boot_node(sim, node);
-    } else if (watcher_is_overdue(sim, node) && sim->node[node].system != SIM_WINDOWS) {
-        watcher_handle_expiry(sim, node);
-    } else if (sim->node[node].hung) {
-        if (watcher_is_overdue(sim, node)) {
-            watcher_handle_expiry(sim, node);
-        }
-        sim->node[node].hung = false;
-        sim->node[node].suspended_ms += sim->now_ms - sim->node[node].hung_at_ms;
-        sim_resume_requests(sim, NULL, node);
-        set_daemons_hung(sim, SIM_NODE + node, false);
+    } else {
+        fault_resume_node(sim, node);
     }
 }
 
@@ -442,6 +470,7 @@ static void apply_global_fault(struct sim *sim, enum sim_fault_kind kind)
         sim->fence_is_blind &= kind != SIM_FENCE_WORKS;
         for (int i = 0; kind == SIM_FENCE_WORKS && i < sim->n_nodes; i++) {
             sim->node[i].fence.is_misdirected = false;
+            sim->node[i].fence.has_migrated = sim->node[i].fence.is_at_old_host = false;
             sim->node[i].fence.delay_ms = 0;
         }
         break;

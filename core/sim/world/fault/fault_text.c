@@ -241,6 +241,7 @@ static const struct {
     [SIM_FENCE_LIES] = {"fencing reports success and does nothing", "", NULL},
     [SIM_MISDIRECT_FENCE] = {"has the fence of a machine that is off in ", " s", NULL},
     [SIM_DELAY_FENCE] = {"has a fence whose status is ", " s late", NULL},
+    [SIM_MIGRATE] = {"is migrated to another host, and pauses for ", " s", NULL},
     [SIM_BLIND_FENCE] = {"the fence calls every server off", "", NULL},
     [SIM_FENCE_WORKS] = {"fencing works", "", NULL},
     [SIM_LOCAL_QUEUE] = {"each server has its own mail queue", "", NULL},

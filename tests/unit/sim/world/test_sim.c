@@ -1037,7 +1037,7 @@ TEST(every_fault_has_a_case)
     /* These are in tests/scenario/queue. */
     seen[SIM_BLOCK_MAIL] = seen[SIM_DEFER_MAIL] = seen[SIM_LOCAL_QUEUE] = true;
     /* These are in tests/scenario/power. */
-    seen[SIM_MISDIRECT_FENCE] = seen[SIM_DELAY_FENCE] = true;
+    seen[SIM_MISDIRECT_FENCE] = seen[SIM_DELAY_FENCE] = seen[SIM_MIGRATE] = true;
     /* These are in tests/scenario/load. */
     seen[SIM_OPEN_SESSIONS] = seen[SIM_IDLE_SESSIONS] = true;
     seen[SIM_OVERLOAD] = seen[SIM_CLOSE_SESSIONS] = true;
@@ -1977,6 +1977,9 @@ static const struct text_case {
     {{.kind = SIM_MISDIRECT_FENCE, .place = NODE(0), .ms = 5000},
      "misdirect_fence(\"server01\", 5)",
      "server01 has the fence of a machine that is off in 5 s"},
+    {{.kind = SIM_MIGRATE, .place = NODE(0), .ms = 3000},
+     "migrate(\"server01\", 3)",
+     "server01 is migrated to another host, and pauses for 3 s"},
     {{.kind = SIM_DELAY_FENCE, .place = NODE(0), .ms = 5000},
      "delay_fence(\"server01\", 5)",
      "server01 has a fence whose status is 5 s late"},

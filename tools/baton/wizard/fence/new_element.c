@@ -11,7 +11,8 @@ static const char *const login_names[] = {"user", "port", "ca", "fingerprint", N
 
 bool new_is_power_attribute(const char *name)
 {
-    static const char *const names[] = {"timeout", "power-on", "secret-parameter", NULL};
+    static const char *const names[] = {
+        "timeout", "power-on", "secret-parameter", "follows-machine", NULL};
 
     return is_name_listed(name, names);
 }

@@ -1,0 +1,10 @@
+return scenario "a pause of 12 s outlasts the probes, and the old host's \"off\" starts nothing" {
+    set { fence = "agent agent=fence_own server01/plug=vm1 server02/plug=vm2" },
+    at(60, fence_drill()),
+    at(300, migrate("server01", 12)),
+    expect.not_logged "has lost a ping, and its proven fence",
+    expect.not_logged("server02 is granted", { from = 290, to = 360 }),
+    expect.active("server01", { from = 340, to = 360 }),
+    expect.never "two nodes serve",
+    ends(360),
+}

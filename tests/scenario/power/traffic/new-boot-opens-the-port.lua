@@ -1,0 +1,15 @@
+return scenario "a server that answers on another link is no standby until it has a new boot" {
+    set { fence = "agent agent=fence_ifmib server01/plug=1 server02/plug=2" },
+    at(60, cut("controller", "server01")),
+    expect.serves("server02", { by = 130 }),
+    at(200, plug_in "server01"),
+    expect.not_logged("the fence fence_ifmib is open again", { from = 0, to = 600 }),
+    expect.degraded("server01", { from = 240, to = 600 }),
+    expect.not_logged 'has said "off" while the server answered',
+    at(600, crash "server01"),
+    at(610, recover "server01"),
+    expect.logged("the fence fence_ifmib is open again", { from = 610, by = 640 }),
+    expect.standby("server01", { by = 680 }),
+    expect.never "two nodes serve",
+    ends(700),
+}

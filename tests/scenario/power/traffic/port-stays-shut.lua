@@ -1,0 +1,17 @@
+return scenario "a port stays shut until a person says that the server was reset" {
+    set { fence = "agent agent=fence_ifmib server01/plug=1 server02/plug=2" },
+    at(60, cut("controller", "server01")),
+    expect.serves("server02", { by = 130 }),
+    at(200, restore_link("controller", "server01")),
+    at(400, kill_daemon()),
+    at(410, start_daemon()),
+    expect.not_logged("the fence fence_ifmib is open again", { from = 0, to = 1200 }),
+    expect.degraded("server01", { from = 430, to = 1200 }),
+    at(1200, crash "server01"),
+    at(1210, recover "server01"),
+    at(1230, confirm_stopped "server01"),
+    expect.logged("the fence fence_ifmib is open again", { from = 1230, by = 1235 }),
+    expect.standby("server01", { by = 1290 }),
+    expect.never "two nodes serve",
+    ends(1300),
+}
