@@ -15,7 +15,8 @@ local NAMES     = remote.LIMIT .. script_file "inventory/names.sh" .. "\n" .. sc
 local POSTFIX   = script_file "mail/postfix.sh"
 local DOVECOT   = script_file "mail/dovecot.sh"
 local USERS     = script_file "mail/users.sh"
-local MAILBOXES = script_file "linux/mounts.sh" .. "\n" .. script_file "inventory/quiet.sh"
+local MAILBOXES = script_file "linux/mounts.sh" .. "\n" .. script_file "linux/cut_paths.sh" .. "\n"
+    .. script_file "inventory/quiet.sh"
     .. "\nprint_places() {\n" .. script_file "mail/mailboxes.sh" .. '\n}\nrun_quietly print_places "$@"'
 local RECIPIENT = script_file "mail/recipient.sh"
 local BOUNCES   = script_file "mail/bounces.sh"

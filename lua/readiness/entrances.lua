@@ -66,11 +66,11 @@ end
 ---@param model Node
 ---@return string, Advice
 local function describe_lack(path, node, model)
-    local name, is_whole = file_text.name({ model.silent and node or model }, path)
+    local name, is_whole, shown = file_text.name({ model.silent and node or model }, path)
     local advice = { "on %s, make %s the same link or mount as on %s", node.name, path, model.name }
     if not is_whole then
         advice = { "compare the output of findmnt, and of find %s -type l, on %s and %s",
-            name:match "^a file in (.*)" or "/var", model.name, node.name }
+            shown or "/var", model.name, node.name }
     end
     return ("%s leads to the shared data on %s, but not on %s"):format(name, model.name, node.name),
         findings.extend_advice(advice, { is_whole and path or "/FULL/PATH" })

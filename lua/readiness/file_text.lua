@@ -7,8 +7,7 @@ local tables      = require "tables"
 local file_text = {}
 
 local LINES   = shared_text.new(script_file "inventory/mask.sh" .. "\n" .. script_file "inventory/lines.sh")
-local VISIBLE = script_file "inventory/visible.sh"
-    .. '\ncd /; find_visible "$1"; printf "%s %s" "$is_private" "$visible"'
+local CUT     = shared_text.new(script_file "linux/cut_paths.sh" .. '\nprintf "%s\\n" "$1" | cut_paths drop')
 
 local NAMED_MAX = 3 -- lines of one file
 
@@ -17,24 +16,27 @@ local NAMED_MAX = 3 -- lines of one file
 ---@param path string
 ---@return string name
 ---@return boolean is_whole  the name is the path
+---@return string? shown  the path, or that directory
 function file_text.name(nodes, path)
+    local whole = path:gsub("\n", "\1"):gsub("//+", "/")
     local found, private = "", nil
     for _, node in ipairs(nodes) do
-        local result = node:exec { command = remote.shell(VISIBLE, path), confidential = true }
-        local is_private, visible = result.out:match "^(%l+) (.*)"
+        local result = node:exec { command = remote.shell(CUT, whole), confidential = true }
+        local visible = result.out:match "^([^\n]*)\n$"
         if not (result.ok and visible) then
             return "a file", false
-        elseif is_private == "true" and #visible < #(private or path) then
+        elseif visible:find "/$" and visible ~= whole and #visible <= #(private or whole) then
             private = visible
         elseif #visible > #found then
             found = visible
         end
     end
-    local shown = (private or found):gsub("%c", "?")
-    if not private and found == path then
-        return shown, true
+    local shown = (private or found):gsub("%c", "?"):gsub("(.)/$", "%1")
+    if not private and found == whole then
+        return shown, true, shown
     end
-    return "a file in " .. (shown == "" and "/" or shown), false
+    shown = shown == "" and "/" or shown
+    return "a file in " .. shown, false, shown
 end
 
 -- Returns the facts that lines.sh prints, and the file's lines as the list. The table is empty after an error.

@@ -9,6 +9,7 @@ local autostart      = require "autostart"
 local comparison     = require "comparison"
 local dependents     = require "dependents"
 local drill          = require "drill"
+local file_text      = require "file_text"
 local findings       = require "findings"
 local floating_ip    = require "floating_ip"
 local harmless_paths = require "harmless_paths"
@@ -348,11 +349,11 @@ local can_take = {
 
 local HOLDERS = shared_text.new(script_file "readiness/holders.sh")
 
-local function describe_holder(ip, file, unit)
+local function describe_holder(ip, name, path, unit)
     if unit == "" then
-        return ("%s adds %s at boot"):format(file, ip), { "remove the address from %s", file }
+        return ("%s adds %s at boot"):format(name, ip), { "remove the address from %s", path }
     end
-    return ("%s is enabled or running, and has %s in %s"):format(unit, ip, file),
+    return ("%s is enabled or running, and has %s in %s"):format(unit, ip, name),
         { "systemctl disable --now %s", unit }
 end
 
@@ -365,13 +366,15 @@ local other_holders = {
         if not result.ok then
             return remote.to_unknown(result)
         end
-        local texts, advice, files = {}, {}, {}
+        local texts, advice, files, is_listed = {}, {}, {}, {}
         for ip, file, unit in result.out:gmatch "([^\t\n]+)\t([^\t\n]+)\t([^\t\n]*)" do
-            if not (tables.contains(files, file) or findings.is_accepted(file)) then
-                local text, cure = describe_holder(ip, file, unit)
+            if not (is_listed[file] or findings.is_accepted(file)) then
+                local name, _, shown = file_text.name({ node }, file)
+                local text, cure = describe_holder(ip, name, shown or "/FULL/PATH", unit)
+                is_listed[file] = true
                 table.insert(texts, text)
                 table.insert(advice, cure)
-                table.insert(files, file)
+                table.insert(files, shown or "/FULL/PATH")
             end
         end
         if #files == 0 then

@@ -15,8 +15,8 @@ local witness      = require "witness"
 local service_checks = {}
 
 local PROCESSES   = shared_text.new(script_file "linux/sockets.sh" .. "\n" .. script_file "readiness/processes.sh")
-local LOCAL_FILES = shared_text.new(script_file "linux/mounts.sh" .. "\n" .. script_file "readiness/bind_zones.sh"
-    .. "\n" .. script_file "readiness/local_files.sh")
+local LOCAL_FILES = shared_text.new(script_file "linux/mounts.sh" .. "\n" .. script_file "linux/cut_paths.sh"
+    .. "\n" .. script_file "readiness/bind_zones.sh" .. "\n" .. script_file "readiness/local_files.sh")
 local SOCKETS     = script_file "readiness/sockets.sh"
 local REPLICA     = remote.LIMIT .. script_file "readiness/replica.sh"
 local CERTIFICATE = remote.LIMIT .. script_file "readiness/certificate.sh"

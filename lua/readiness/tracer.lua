@@ -12,6 +12,7 @@ local tracer = {}
 local TRACE = shared_text.new(script_file "drill/trace.pl")
 local START = shared_text.new(shared_text.join(remote.LIMIT, unit_scripts.READ_SERVICE, script_file "drill/start.sh"))
 local END   = remote.LIMIT .. script_file "drill/end.sh"
+local CUT   = script_file "linux/cut_paths.sh"
 local MOVED = shared_text.new(script_file "linux/mounts.sh" .. "\n" .. script_file "drill/moved.sh")
 local SUMMARIZE = shared_text.new(script_file "drill/paths.pl" .. "\n" .. script_file "drill/host_paths.pl" .. "\n"
     .. script_file "drill/summarize.pl")
@@ -54,9 +55,10 @@ local function end_trace(subject, node, name)
             table.insert(words, other.name)
         end
     end
-    return node:exec { timeout = 90, output_max = 1 << 20, command = remote.shell(END, name, SUMMARIZE,
-        format_storage(subject), table.concat(findings.list_accepted(), "\n"), table.concat(words, " "),
-        subject.has_containers and "yes" or "", harmless_paths.WRITES) }
+    local command = remote.shell(END, name, SUMMARIZE, format_storage(subject),
+        table.concat(findings.list_accepted(), "\n"), table.concat(words, " "), subject.has_containers and "yes" or "",
+        harmless_paths.WRITES, CUT)
+    return node:exec { command = command, timeout = 90, output_max = 1 << 20, confidential = true }
 end
 
 --- Traces the service while `work` runs. Waits.

@@ -11,7 +11,8 @@ local tables          = require "tables"
 local share_mount = {}
 
 local MOUNTS  = script_file "linux/mounts.sh" .. "\n"
-local INSPECT = shared_text.new(remote.LIMIT .. MOUNTS .. script_file "resource/before_mount.sh")
+local INSPECT = shared_text.new(remote.LIMIT .. MOUNTS .. script_file "linux/cut_paths.sh" .. "\n"
+    .. script_file "resource/before_mount.sh")
 local MOUNT   = shared_text.new(MOUNTS .. script_file "resource/mount.sh")
 local HIDDEN  = script_file "resource/hidden_files.sh"
 

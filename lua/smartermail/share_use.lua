@@ -8,6 +8,7 @@ local files             = require "files"
 local remote            = require "remote"
 local shared_folder     = require "shared_folder"
 local smartermail_files = require "smartermail_files"
+local tables            = require "tables"
 
 local share_use = {}
 
@@ -31,7 +32,8 @@ share_use.TIMEOUT = 300
 ---@class Scan
 ---@field sum string    changes with any file
 ---@field time integer  of the newest file, in seconds
----@field path string   of the newest file
+---@field path string   of the newest file. Its name may be a secret, so messages name only the folder
+---@field folder string  the scanned folder that has this file
 
 local function scan(node, folders, spec, limit)
     local skip = {}
@@ -45,7 +47,8 @@ local function scan(node, folders, spec, limit)
     if not (result.ok and sum) then
         return nil, "can't say: " .. remote.format_error(result)
     end
-    return { sum = sum, time = tonumber(time), path = path }
+    local folder = tables.find(folders, function(top) return smartermail_files.is_inside(node, path, top) end)
+    return { sum = sum, time = tonumber(time), path = path, folder = folder or folders[#folders] }
 end
 
 --- Scans the files on the share, and SmarterMail's on the server's own disk. Waits for the node.
@@ -67,7 +70,7 @@ function share_use.take_snapshot(node, spec)
 end
 
 local function describe_local_use(snapshot)
-    return ("SmarterMail writes to its own disk, %s, and not to %s"):format(snapshot.own.path, group.share)
+    return ("SmarterMail writes to its own disk, %s, and not to %s"):format(snapshot.own.folder, group.share)
 end
 
 --- Records that SmarterMail on the node uses the share. Waits for the node.
@@ -128,9 +131,9 @@ function share_use.watch(node, spec, before, seconds)
         local has_own_changed = after.own.sum ~= before.own.sum
         local has_share_changed = after.share.sum ~= before.share.sum
         if has_share_changed and has_own_changed then
-            return nil, "SmarterMail writes to the share, but also to " .. after.own.path
+            return nil, "SmarterMail writes to the share, but also to " .. after.own.folder
         elseif has_share_changed then
-            return true, "SmarterMail writes to " .. after.share.path
+            return true, "SmarterMail writes to " .. after.share.folder
         elseif has_own_changed and watched >= WATCH_SECONDS then
             return false, describe_local_use(after)
         elseif not has_own_changed and watched >= seconds then

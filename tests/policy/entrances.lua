@@ -11,7 +11,7 @@ local function make_check()
     local state = { list = { out = LINK .. "searched\n" }, compare = { out = "same\n" }, findings = {} }
     local host = minihost.new { group = { share = "/srv/mail" }, answer = function(request)
         local script = request.command[1]
-        return state[script] or { out = "false /var/lib/db" } -- The path is public.
+        return state[script] or { out = "/var/lib/db\n" } -- The path is public.
     end }
     local active, standby = host.node("server01", { owns_group = true }), host.node "server02"
     local record = { observations = { seen = { check_findings = state.findings } } }

@@ -37,6 +37,7 @@ embed(wizard/fence/new_fence.c BATON_MOUNTS_SH ../../lua/scripts/linux/mounts.sh
 embed(wizard/fence/new_fence.c BATON_WATCHER_ARM_SH ../../lua/scripts/watcher/arm.sh)
 embed(wizard/inspect/new_mail.c BATON_FIND_OWNER_SH ../../lua/scripts/remote/find_owner.sh)
 embed(wizard/inspect/new_mail.c BATON_MOUNTS_SH ../../lua/scripts/linux/mounts.sh)
+embed(wizard/inspect/new_mail.c BATON_CUT_PATHS_SH ../../lua/scripts/linux/cut_paths.sh)
 embed(wizard/inspect/new_mail.c BATON_MAIL_COMMON_SH ../../lua/scripts/mail/common.sh)
 embed(wizard/inspect/new_mail.c BATON_MAIL_BOUNCES_SH ../../lua/scripts/mail/bounces.sh)
 embed(wizard/inspect/new_mail.c BATON_MAIL_RECIPIENT_SH ../../lua/scripts/mail/recipient.sh)

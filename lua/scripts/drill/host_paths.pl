@@ -115,8 +115,11 @@ sub print_host_paths {
     my @named = map { cut_at_name($_, @storage) } resolve(keys %{$lines->{named} // {}});
     my @existing = grep { lstat($_) ? -d _ || is_data($_) : $!{EACCES} } @stored, @named;
     my ($searched, $gaps) = search_storage($since, @storage);
+    my %is_printed;
     for my $path (map { cut_at_name($_, @storage) } @existing, @$searched) {
-        print 'host ', get_public($path), "\0" if !(find_private($path) && is_accepted($path));
+        next if $is_printed{$path}++;
+        my $shown = get_public($path);
+        print "host $shown\0" if $shown eq $path || !is_accepted($path);
     }
     print "lost $_\0" for @$gaps;
 }

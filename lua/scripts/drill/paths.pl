@@ -12,14 +12,21 @@ sub list_ancestors {
 my %is_accepted = map { $_ => 1 } split /\n/, $ENV{ACCEPTED};
 sub is_accepted { grep { $is_accepted{$_} } $_[0], list_ancestors($_[0]) }
 
-# Returns the first directory above a path that others can't enter. The names below it are secret.
-my %is_private;
-sub find_private {
-    for my $directory (list_ancestors($_[0])) {
-        return $directory if $is_private{$directory} //= !(((stat $directory)[2] // 1) & 1);
+# Returns as much of each path as may be shown. $CUT_PATHS is the text of linux/cut_paths.sh.
+sub cut_paths {
+    return if !@_;
+    my $child = open(my $reader, '-|') // die "fork: $!\n";
+    if (!$child) {
+        open my $writer, '|-', 'sh', '-c', "$ENV{CUT_PATHS}\ncut_paths directory" or die "sh: $!\n";
+        print $writer tr/\1\n/?\1/r, "\n" for @_;
+        close $writer;
+        exit;
     }
-    return;
+    local $/ = "\n";
+    chomp(my @shown = <$reader>);
+    @shown == @_ or die "can't tell which paths may be shown\n";
+    return map { tr/\1/\n/r } @shown;
 }
 
-# Returns as much of a path as may be shown.
-sub get_public { find_private($_[0]) // $_[0] }
+# Returns one path as by cut_paths, without a final slash.
+sub get_public { (cut_paths($_[0]))[0] =~ s{(?<=.)/\z}{}r }

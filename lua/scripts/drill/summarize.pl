@@ -126,12 +126,14 @@ sub shrink {
 sub summarize_writes {
     my (%count, %entries);
     $count{get_parent($_)}++ for @_;
+    my @shown = cut_paths(@_);
     for my $path (@_) {
-        my ($private, $directory) = (scalar find_private($path), get_parent($path));
+        my ($shown, $directory) = (shift @shown, get_parent($path));
+        my $is_cut = $shown ne $path;
         my $is_one_of_many = $count{$directory} > $FILES_MAX || $path =~ m{\d{3}[^/]*\z};
-        next if ($private || $is_one_of_many) && is_accepted($path);
-        if ($private) {
-            $entries{"$private/"} = 1;
+        next if ($is_cut || $is_one_of_many) && is_accepted($path);
+        if ($is_cut) {
+            $entries{$shown} = 1;
         } else {
             $entries{$is_one_of_many && $directory !~ $SYSTEM ? "$directory/" : $path} = 1;
         }

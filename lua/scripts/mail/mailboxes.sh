@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2088  # follows common.sh and linux/mounts.sh; ~ is Dovecot's
+# shellcheck disable=SC2088  # follows common.sh, linux/mounts.sh and linux/cut_paths.sh; ~ is Dovecot's
 # Prints "shared" or "local", the setting and the directory, with tabs between, for the places where Postfix and Dovecot
 # keep mail; or "unknown" if Dovecot stores mail in a place that no file names. $1 is the share. `baton new` runs this
 # script too, also with an empty $1 or $dovecot_config.
@@ -34,24 +34,15 @@ is_shared() { # PATH
     [ "$(stat -c %d "$place")" = "$share_device" ] && [ "$mount_target" != / ]
 }
 
-# cut_path PATH [listed]: prints the path up to a directory that others can't enter or list. A path that a table lists may
-# be secret, so it also ends with what exists.
-cut_path() {
-    shown='' rest=${1#/}/
-    while [ -n "$rest" ]; do
-        case $(stat -Lc %A -- "$shown/" 2>/dev/null) in '' | d??????r?[xt]) ;; *) break ;; esac
-        [ -z "$2" ] || [ -e "$shown/${rest%%/*}" ] || break
-        shown=$shown/${rest%%/*} rest=${rest#*/}
-    done
-    printf '%s\n' "${shown:-/}"
-}
-
-print_place() { # SETTING PATH [listed]
+# print_place SETTING PATH [drop]: a path that a table lists may be secret, and is given with "drop".
+print_place() {
     has_place=true
     if is_shared "${2%%%*}"; then
         printf 'shared\t%s\t%s\n' "$1" "$share"
     else
-        printf 'local\t%s\t%s\n' "$1" "$(cut_path "$2" "$3")"
+        shown=$(printf '%s\n' "$2" | cut_paths "${3:-keep}")
+        shown=${shown%/}
+        printf 'local\t%s\t%s\n' "$1" "${shown:-/}"
     fi
 }
 
@@ -88,7 +79,7 @@ print_dovecot_place() { # PATH
         suffix=$(echo "$1" | cut -c3-)
         homes=$(list_virtual_homes | pick_paths)
         for home in $homes; do
-            print_place "$setting" "$home/$suffix" listed
+            print_place "$setting" "$home/$suffix" drop
         done
         if [ -z "$homes" ] && has_system_logins && has_local_users; then
             print_homes "$setting" "$suffix"
@@ -121,7 +112,7 @@ base=$(read_setting virtual_mailbox_base)
 if [ -n "$base" ] && uses_agent virtual; then
     mailboxes=$(list_virtual_mailboxes | BASE=$base awk -F '\t' '{ print ENVIRON["BASE"] "/" $NF }' | pick_paths)
     for mailbox in ${mailboxes:-$base}; do
-        print_place "Postfix's virtual_mailbox_base" "$mailbox" listed
+        print_place "Postfix's virtual_mailbox_base" "$mailbox" drop
     done
 fi
 if has_local_mailboxes && uses_agent local && [ -z "$(read_setting mailbox_transport)$(read_setting mailbox_command)" ]; then

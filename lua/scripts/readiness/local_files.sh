@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Follows processes.sh, linux/mounts.sh and bind_zones.sh.
+# Follows processes.sh, linux/mounts.sh, linux/cut_paths.sh and bind_zones.sh.
 # Prints the first files that the services $1 have open for writing, and their queues and dynamic zones, if those stay on
 # this server. The first line is "hidden" if one of them lies below a mount point. Only with $5 is there a mail server.
 # The lines of $2 are the directories that move with the service, and those of $3 further paths to leave out, as are
@@ -125,18 +125,6 @@ list_data_files() {
     done
 }
 
-# Prints a path, or "DIRECTORY/" for the first directory above it that others can't enter: the names below are secret.
-print_public_part() {
-    directory='' rest=${1#/}
-    while [ "$rest" != "${rest#*/}" ]; do
-        directory=$directory/${rest%%/*} rest=${rest#*/}
-        case $(stat -L -c %A -- "$directory" 2>/dev/null) in
-        *[T-]) printf '%s/\n' "$directory" && return ;;
-        esac
-    done
-    printf '%s\n' "$1"
-}
-
 pids=$(list_processes "$1") || exit 1
 first=${pids%%[!0-9]*}
 [ -r "/proc/${first:-none}/fd" ] || exit 3
@@ -160,6 +148,4 @@ found=$(
 if [ -n "$(printf '%s\n' "$found" | select_hidden | head -n 100 | pin_files | drop_known_paths | select_hidden)" ]; then
     echo hidden
 fi
-printf '%s\n' "$found" | grep '^/' | list_data_files | head -n 100 | while IFS= read -r file; do
-    print_public_part "$file"
-done | uniq
+printf '%s\n' "$found" | grep '^/' | list_data_files | head -n 100 | cut_paths directory | uniq

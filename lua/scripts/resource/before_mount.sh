@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2016  # follows linux/mounts.sh; for an inner shell
+# shellcheck disable=SC2016  # follows linux/mounts.sh and linux/cut_paths.sh; for an inner shell
 # Reports what a mount of the share $1 would meet. $2 is "stale" if an old mount is to be replaced. Changes nothing.
 #   mounted          the share is there again
 #   obstacle TEXT    the mount would fail
@@ -36,7 +36,8 @@ fi
 booted=$(sed -n 's/^btime //p' /proc/stat)
 echo "booted $booted"
 find "$share" -xdev -name '.baton-*' -prune -o ! -type d -newermt "@$booted" -printf '%T@ %p\0' 2>/dev/null |
-    sort -znr | head -zn 20 | tr '\0\n' '\n?' | sed 's/^[^ ]*/file/'
+    sort -znr | head -zn 20 | tr '\0\n' '\n\1' | cut -d ' ' -f 2- | cut_paths directory | tr '\1' '?' |
+    awk '!seen[$0]++ { print "file", $0 }'
 
 read_time() { systemctl show --value -p "$2TimestampMonotonic" -- "$1"; } # UNIT EVENT
 [ -d /run/systemd/system ] || exit 0

@@ -44,7 +44,8 @@ end_processes() {
 trap 'end_processes; rmdir "$CGROUP"' EXIT
 
 export LOG=/run/log SHARES=/srv/share DISKS=/srv/disk STORAGE=$'/srv/share\n/srv/disk'
-export HARMLESS_READS='^/(usr|lib[^/]*|s?bin)/|^/opt/sh$|/harmless$|^/etc/passwd' HARMLESS_WRITES='^/(dev|proc|run|tmp|var/log)/'
+CUT_PATHS=$(</scripts/linux/cut_paths.sh)
+export CUT_PATHS HARMLESS_READS='^/(usr|lib[^/]*|s?bin)/|^/opt/sh$|/harmless$|^/etc/passwd' HARMLESS_WRITES='^/(dev|proc|run|tmp|var/log)/'
 
 begin() { # TITLE
     end_processes
@@ -159,6 +160,7 @@ expect 'lost a process ended before the tracer could identify it, and has used /
 
 begin 'a file counts at its real place, and a private directory hides its names'
 mkdir -p own /opt/{admin,view,bound,jail} /srv/disk/{a,b} && mkdir -m 750 /var/lib/secret /var/lib/accepted
+mkdir -m 1733 /var/lib/sessions
 echo x | tee /opt/shop/notes /opt/admin/notes >/dev/null
 mount --bind /srv/disk/b /opt/bound
 ACCEPTED=/var/lib/accepted/cache
@@ -166,8 +168,8 @@ trace
 run 'unshare -m sh -c "mount --bind /opt/shop /opt/admin; mount --bind /srv/disk/a /opt/view; mount -t tmpfs none /opt/jail
     mkdir /opt/jail/data; mount --bind own /opt/jail/data; exec 3</opt/admin/notes
     echo x >/opt/view/db; echo x >/opt/jail/db; echo x >/opt/jail/data/db; until grep -q own/db $LOG; do sleep 0.02; done"
-    store /opt/bound/db /var/lib/secret/name /var/lib/accepted/cache'
-expect 'read /opt/bound/db' 'read /opt/shop/notes' 'write /var/lib/shop/own/db' 'write /var/lib/secret/'
+    store /opt/bound/db /var/lib/{secret/name,sessions/sess_visitor,accepted/cache}'
+expect 'read /opt/bound/db' 'read /opt/shop/notes' 'write /var/lib/shop/own/db' 'write /var/lib/'{secret,sessions}/
 end_processes && umount /opt/bound
 
 begin 'a container counts if the units have restarted it'
@@ -196,7 +198,7 @@ if mount -t overlay -o lowerdir=/opt/image,upperdir=/opt/upper,workdir=/opt/work
         await() { until grep -q \"\$1\" /old$LOG; do sleep 0.02; done; }
         echo x >/data/job; await ^layer.*job; rm /data/job; await ^gone"'
     stop docker-01.scope && umount -l /opt/merged && rm -r /opt/upper
-    expect 'read /opt/shop/conf' 'write /opt/merged/data/db'
+    expect 'read /opt/shop/conf' 'write /opt/merged/data/'
 fi
 
 begin 'a container does not count for units that use none'
@@ -296,16 +298,17 @@ umount bound
 
 begin 'the periodic check names the open files that hold data, at their real place'
 mkdir -p own /opt/{view,jail,memory} /srv/disk/a && mkdir -m 750 /var/lib/secret && mount -t tmpfs none /opt/memory
+mkdir -m 1733 /var/lib/sessions && run 'exec 3>/var/lib/sessions/sess_visitor; echo 12 >&3'
 run 'exec 3>000003.log 4>empty 5>shop.pid 6>/opt/memory/a 7>/var/lib/secret/name 8>/var/log/a 9>deleted
     for n in 3 5 6 7 8 9; do echo 12 >&$n; done; rm deleted'
 run 'mkfifo /run/ready; unshare -m sh -c "mount --bind /srv/disk/a /opt/view; mount --bind own /opt/jail
     exec 3>/opt/view/db 4>/opt/jail/db; echo x >&3; echo x >&4; echo >/run/ready; exec sleep infinity" & read -r </run/ready'
 list_local_files() {
-    sh -c 'list_processes() { cat "$1"; }; . /scripts/linux/mounts.sh; . /scripts/readiness/bind_zones.sh
-        . /scripts/readiness/local_files.sh' sh \
+    sh -c 'list_processes() { cat "$1"; }; . /scripts/linux/mounts.sh; . /scripts/linux/cut_paths.sh
+        . /scripts/readiness/bind_zones.sh; . /scripts/readiness/local_files.sh' sh \
         "$CGROUP/shop.service/cgroup.procs" "$STORAGE" "$ACCEPTED" "$HARMLESS_WRITES|^/var/spool/cache/" "${IS_MAIL_SERVER-yes}" || echo failed
 }
-compare "$(list_local_files)" /var/lib/{shop/{000003.log,own/db},secret/}
+compare "$(list_local_files)" /var/lib/{shop/{000003.log,own/db},secret/,sessions/}
 umount -l /opt/memory
 
 begin '... and a queue in which the service works, unless that moves'

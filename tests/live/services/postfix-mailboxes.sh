@@ -4,7 +4,7 @@ set -u
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" postconf doveconf
 cd "$(dirname "$0")/../../../lua/scripts" || exit 2
-script=$(cat remote/find_owner.sh linux/mounts.sh mail/common.sh mail/mailboxes.sh)
+script=$(cat remote/find_owner.sh linux/mounts.sh linux/cut_paths.sh mail/common.sh mail/mailboxes.sh)
 work=$(mktemp -d "${TMPDIR:-/tmp}/baton-mailboxes.XXXXXX") || exit 2
 trap 'rm -rf "$work"' EXIT
 passed=0 failed=0

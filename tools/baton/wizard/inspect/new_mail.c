@@ -15,6 +15,7 @@
 
 EMBED_TEXT(new_find_owner_sh, BATON_FIND_OWNER_SH);
 EMBED_TEXT(new_mail_mounts_sh, BATON_MOUNTS_SH);
+EMBED_TEXT(new_mail_cut_paths_sh, BATON_CUT_PATHS_SH);
 EMBED_TEXT(new_mail_common_sh, BATON_MAIL_COMMON_SH);
 EMBED_TEXT(new_mail_bounces_sh, BATON_MAIL_BOUNCES_SH);
 EMBED_TEXT(new_mail_mailboxes_sh, BATON_MAIL_MAILBOXES_SH);
@@ -36,9 +37,9 @@ static bool run_script(
 {
     const char *storage = wizard->shape == NEW_DISK ? wizard->directory : wizard->share;
     char *script = text_format_alloc(
-        "postfix_config=/etc/postfix dovecot_config=%s\n%s%s%s%s",
+        "postfix_config=/etc/postfix dovecot_config=%s\n%s%s%s%s%s",
         has_mail_unit(wizard, "dovecot.service") ? "/etc/dovecot/dovecot.conf" : "",
-        new_find_owner_sh, new_mail_mounts_sh, new_mail_common_sh, body);
+        new_find_owner_sh, new_mail_mounts_sh, new_mail_cut_paths_sh, new_mail_common_sh, body);
     bool ok = new_inspect_server(wizard, server, what, function, script, storage);
 
     free(script);
