@@ -72,6 +72,6 @@ expect 'backup.service;shell.service;0' sh -c "$script$(cat linux/limit.sh linux
 # ---- The files below a bare mount point. Baton's own are no data ----
 
 mkdir -p /run/bare/.baton-fence && touch /run/bare/.baton-fence/note /run/bare/dump || exit 2
-expect "booted $(sed -n 's/^btime //p' /proc/stat);file /run/bare/dump;0" sh -c "$(cat linux/limit.sh linux/mounts.sh resource/before_mount.sh)" sh /run/bare unmounted
+expect "booted $(sed -n 's/^btime //p' /proc/stat);file /run/bare/dump;0" sh -c "$(cat linux/limit.sh linux/mounts.sh linux/cut_paths.sh resource/before_mount.sh)" sh /run/bare unmounted
 
 exit $failed
