@@ -14,6 +14,7 @@ local findings       = require "findings"
 local floating_ip    = require "floating_ip"
 local harmless_paths = require "harmless_paths"
 local limits         = require "limits"
+local programs       = require "programs"
 local remote         = require "remote"
 local resource       = require "resource"
 local same_data      = require "same_data"
@@ -73,22 +74,11 @@ local reached = {
 
 local login = { name = "login", title = "the WinRM or ssh port is open", run = windows_login.check_ports }
 
-local TOOLS = script_file "readiness/tools.sh"
-
-local INSTALL_COMMANDS = { apt = "apt install %s", dnf = "dnf install %s", yum = "yum install %s",
-    zypper = "zypper install %s", apk = "apk add %s", pacman = "pacman -S %s" }
-
--- Returns the name of the node's package manager or time service, or "". Waits.
-local function find_tool(node, subject)
-    local result = node:exec { command = remote.shell(TOOLS, subject), timeout = 5 }
-    return result.ok and result.out:match "%S+" or ""
-end
-
 local function advise_on_clock(node)
     if remote.is_windows(node) then
         return { "on %s: w32tm /resync /force; w32tm /query /status shows its time source", node.name }
     end
-    local tool = find_tool(node, "clock")
+    local tool = programs.find_tool(node, "clock")
     if tool == "chronyc" then
         return { "on %s: chronyc makestep", node.name }
     elseif tool:find "^ntp%l*$" or tool == "systemd-timesyncd" then
@@ -255,8 +245,7 @@ local announced = {
                 local ok, detail = remote.to_yes_no(result,
                     NO, { yes = "", no = ("neither perl nor %s is installed"):format(tool) })
                 if ok == false then
-                    local command = INSTALL_COMMANDS[find_tool(node, "packages")] or "install %s"
-                    return false, detail, { "on %s: " .. command, node.name, "perl" }
+                    return false, detail, programs.advise(node, { "perl" })
                 elseif ok == nil then
                     return nil, detail
                 end
@@ -726,6 +715,7 @@ function preflight.make_checks(spec, tools)
     end
     list[#list + 1] = check(make_clock_check(spec, tools))
     list[#list + 1] = check(addresses)
+    list[#list + 1] = has_linux_node and programs.make_check(tools.list) or nil
     if floating_ip.is_on_linux(tools.list) then
         if has_ssh_node then
             list[#list + 1] = check(announced)

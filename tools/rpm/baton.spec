@@ -27,16 +27,27 @@ BuildRequires:  pkgconf-pkg-config
 BuildRequires:  sqlite-devel
 BuildRequires:  systemd-devel
 BuildRequires:  uthash-devel
+# The programs that baton, the fences and the supplied hooks run. curl-minimal has no SMTP, which notify-mail needs.
+Requires:       bash
+Requires:       ca-certificates
+Requires:       coreutils
+Requires:       curl
+Requires:       gawk
+Requires:       grep
+Requires:       gzip
 Requires:       iproute
+Requires:       jq
+Requires:       (libcurl-full or libcurl4)
 Requires:       openssh-clients
 Requires:       openssl
+Requires:       sed
+Requires:       tar
+Requires:       util-linux
 Requires(post): systemd
 Requires(preun): systemd
 Requires(postun): systemd
-Recommends:     curl
 Recommends:     gssntlmssp
 Recommends:     iputils
-Recommends:     jq
 Suggests:       etcd
 Suggests:       ipmitool
 

@@ -32,6 +32,7 @@ static const struct {
     {"mail-blocked", "queued mail is stuck", true},
     {"mail-stranded", "queued mail waits", true},
     {"certificate", "a certificate needs attention", false},
+    {"program-missing", "a server lacks a program", false},
     {"change-pending", "a configuration change is not applied yet", false},
     {"on-controller", "it runs on Baton's own machine", false},
 };

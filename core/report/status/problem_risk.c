@@ -344,7 +344,8 @@ static void find_colocation(const json_t *group, json_t *problems)
 bool problem_is_advisory(const json_t *check)
 {
     return member_equals(check, "name", "certificates") || member_equals(check, "name", "clock") ||
-           member_equals(check, "name", "drill") || member_equals(check, "name", "dependents");
+           member_equals(check, "name", "drill") || member_equals(check, "name", "dependents") ||
+           member_equals(check, "name", "programs");
 }
 
 bool problem_has_passed(const json_t *check)
@@ -371,6 +372,9 @@ static void describe_check(const json_t *check, struct problem *problem)
     } else if (member_equals(check, "name", "clock")) {
         problem->code = "clock";
         APPEND(problem->cause, "The clock of %s is off: %s.", problem->subject, detail);
+    } else if (member_equals(check, "name", "programs")) {
+        problem->code = "program-missing";
+        APPEND(problem->cause, "A program is missing: %s.", detail);
     } else if (member_equals(check, "name", "certificates")) {
         problem->code = "certificate";
         APPEND(problem->cause, "A certificate needs attention: %s.", detail);

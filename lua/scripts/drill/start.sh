@@ -3,8 +3,11 @@
 # Starts trace.pl, which is on stdin, as the transient unit $2 for the units $1. When it ends, systemd removes its
 # output. $3 to $6 are its variables SHARES, DISKS, HARMLESS_READS and HARMLESS_WRITES. Prints "tracing", or why this
 # server can't be traced at all. Fails after any other error.
-if [ ! -d /run/systemd/system ] || ! command -v perl >/dev/null; then
-    echo 'that needs systemd and perl'
+if [ ! -d /run/systemd/system ]; then
+    echo 'that needs systemd'
+    exit 0
+elif ! command -v perl >/dev/null; then
+    echo 'that needs perl'
     exit 0
 elif [ "$(id -u)" != 0 ]; then
     echo 'that needs root'

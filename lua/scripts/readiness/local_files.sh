@@ -125,6 +125,7 @@ list_data_files() {
     done
 }
 
+find / -maxdepth 0 -printf '' || exit 1 # Any other find than GNU's would list no file below, and hide its error.
 pids=$(list_processes "$1") || exit 1
 first=${pids%%[!0-9]*}
 [ -r "/proc/${first:-none}/fd" ] || exit 3

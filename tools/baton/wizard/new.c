@@ -212,23 +212,10 @@ int new_report_checks(struct wizard *wizard, const json_t *checks)
     static const char *const by_set_up[] = {
         "failover-config", "failover-same", "share-used", "paths", "ports", "iis", "probes", NULL};
     static const char *const warnings[] = {
-        "announced",
-        "source-address",
-        "clock",
-        "same-software",
-        "same-postfix",
-        "same-dovecot",
-        "same-users",
-        "soft-bounce",
-        "same-settings",
-        "dependents",
-        "same-files",
-        "local-data",
-        "floating-answers",
-        "service-certificate",
-        "firewall",
-        "disk-users",
-        NULL};
+        "announced",    "source-address", "clock",       "same-software",    "same-postfix",
+        "same-dovecot", "same-users",     "soft-bounce", "same-settings",    "dependents",
+        "programs",     "same-files",     "local-data",  "floating-answers", "service-certificate",
+        "firewall",     "disk-users",     NULL};
     const json_t *check;
     int failed = 0;
     size_t i;
