@@ -456,12 +456,9 @@ def test_a_time_limit_that_is_no_number_passes_nothing(shell):
 
 
 def test_a_query_of_mysql_that_hangs_or_is_killed_does_not_pass(shell):
-    client = Path('mariadb').absolute()
     for script, code in ('echo 1', 0), ('sleep 777 | cat', 1), ('kill -9 $$', 127):
-        client.write_text(f'#!/bin/sh\n{script}\n')
-        client.chmod(0o755)
         seconds = '0.3' if code == 1 else '30'
-        equal(run_library_script(shell, f'PATH={client.parent}:$PATH', 'probe/mysql.sh', seconds, 'x').code, code)
+        equal(run_library_script(shell, write_program('mariadb', script), 'probe/mysql.sh', seconds, 'x').code, code)
 
 
 def test_the_probes_of_a_share_and_a_disk_need_no_supervision(shell):
@@ -502,6 +499,32 @@ def test_the_probe_of_a_disk_warns_if_there_is_no_space_for_the_data(shell):
 def run_library_script(shell, stubs, name, *arguments):
     script = LIMIT + stubs + '\n' + (ROOT / 'lua/scripts' / name).read_text()
     return connect(shell).request(words(f'/run/{shell}/sh', '-c', script, 'sh', *arguments))
+
+
+def write_program(name, script):
+    """Returns the shell code that puts this stand-in first in the PATH."""
+    Path(name).write_text(f'#!/bin/sh\n{script}\n')
+    Path(name).chmod(0o755)
+    return f'PATH={Path.cwd()}:$PATH\n'
+
+
+def test_the_probe_of_a_share_needs_no_error_from_close(shell):
+    stubs = write_program('dd', 'case $* in *fsync*) echo "dd: IO error: $ERROR" >&2; exit 1 ;; esac')
+    stubs += (ROOT / 'lua/scripts/linux/share_users.sh').read_text()
+    for kind, error, code in (('nfs4', 'No space left on device', 28), ('cifs', 'Not connected', 116),
+                              ('ext4', 'a local disk is not flushed', 0)):
+        mount = f'export ERROR="{error}"; is_mount_point() {{ mount_type={kind}; }}'
+        equal(run_library_script(shell, stubs + mount, 'probe/share.sh', os.getcwd(), 'yes').code, code)
+
+
+def test_a_read_only_mount_is_not_writable_whatever_the_program_test_says(shell):
+    stubs = write_program('test', 'exit 0') if shell != 'busybox' else 'PATH=/usr/bin\n'  # uutils looks only at the mode.
+    script = stubs + (ROOT / 'lua/scripts/permit/common.sh').read_text() + 'is_writable "$1"'
+    os.mkdir('frozen')
+    subprocess.check_call(['mount', '-t', 'tmpfs', '-o', 'ro', 'none', 'frozen'])
+    codes = [connect(shell).request(words(f'/run/{shell}/sh', '-c', script, 'sh', path)).code for path in ('.', 'frozen')]
+    subprocess.check_call(['umount', 'frozen'])
+    equal(codes, [0, 1])
 
 
 def test_a_file_is_not_replaced_without_its_backup(shell):

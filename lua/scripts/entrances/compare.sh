@@ -65,7 +65,7 @@ classify() { # PATH TARGET
         if ! is_export "$2" && [ ! -e "$2" ] && is_mount_point "$1"; then echo unread; else echo other; fi
         return
     fi
-    case $error in
+    case ${error% (os error *)} in # uutils 0.8 appends that.
     *': No such file or directory' | *': Not a directory')
         if [ -d "${1%/*}/" ]; then echo missing; else echo absent; fi
         ;;

@@ -14,7 +14,7 @@ for directory; do
     # The file server has refused some writes, so they can't arrive later. The kernel reports that once.
     *'No space left'* | *[Qq]'uota exceeded'*) sync -f -- "$directory" || sync -f -- "$directory" || exit 1 ;;
     # A stale mount can't be opened, but its cached writes can be tried. The file server takes them now, or never.
-    *Stale* | *'not connected') sync ;;
+    *Stale* | *[Nn]'ot connected'*) sync ;;
     *)
         printf '%s\n' "$error" >&2
         exit 1

@@ -23,12 +23,13 @@ require_postfix() {
 }
 
 # read_text FILE: prints the lines that are neither empty nor comments. Root follows no other user's link.
+# shellcheck disable=SC2016  # The program test of uutils would ignore ACLs and further groups.
 read_text() (
     find_owner "$1"
     ignored='^[[:space:]]*\(#\|$\)'
     if [ ! -f "$1" ]; then
         exit 0
-    elif $as_owner test -r "$1"; then
+    elif $as_owner sh -c 'test -r "$0"' "$1"; then
         $as_owner grep -av "$ignored" "$1"
     elif read_direct "$1" >/dev/null; then
         read_direct "$1" | grep -av "$ignored"

@@ -73,8 +73,9 @@ revoke_permit_of() {
     revoke_permit "$guard"
 }
 
-# is_writable PATH: for root, the test that is built into BusyBox's shell ignores a read-only mount.
-is_writable() { env test -w "$1"; }
+# is_writable PATH: for root, the test that is built into BusyBox's shell ignores a read-only mount. So does the
+# program of uutils.
+is_writable() { [ -w "$1" ] && env test -w "$1"; }
 
 # True if this is root on a machine with systemd, and not in a network namespace of its own.
 # shellcheck disable=SC3013,SC3067  # dash, bash and BusyBox have -ef and -O

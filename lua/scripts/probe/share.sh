@@ -6,7 +6,7 @@
 # if the mount table can't be read.
 report_error() { # ERROR
     case $1 in
-    *Stale* | *'not connected')
+    *Stale* | *[Nn]'ot connected'*)
         printf '%s\n' "$share has a stale mount: ${1##*: }" >&2
         exit 116
         ;;
@@ -31,18 +31,21 @@ if [ "$2" != no ] && [ $mounted != 0 ]; then
 fi
 read -r name </proc/sys/kernel/random/uuid
 
-# Fails only if another user may succeed. NFS reports an error when the file is closed, which a shell would ignore.
+# Fails only if another user may succeed. NFS reports an error when the file is closed, which a shell would ignore. So
+# would the dd of uutils, which therefore has to flush the file on a file server.
 # The name reaches no command line before the file exists, so nobody can put a link or a FIFO there first.
 write_file() {
-    file=$place/.baton-$name
+    file=$place/.baton-$name flush=''
+    case $mount_type in nfs* | cifs | smb3) flush=conv=fsync ;; esac
     if [ -z "$as" ]; then
         error=$(
             exec 2>&1
             set -C
-            exec dd if=/dev/zero bs=1 count=1 status=none >"$file"
+            exec dd if=/dev/zero bs=1 count=1 $flush status=none >"$file"
         )
     else
-        error=$(run_in "$place" 'exec dd if=/dev/zero of="$1" bs=1 count=1 conv=excl status=none' ".baton-$name" 2>&1)
+        error=$(run_in "$place" 'exec dd if=/dev/zero of="$1" bs=1 count=1 conv=excl $2 status=none' \
+            ".baton-$name" "$flush" 2>&1)
     fi
     case $error in *'Permission denied' | *"can't cd"*) return 1 ;; esac
     removal=$($as rm -f -- "$file" 2>&1)

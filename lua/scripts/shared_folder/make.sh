@@ -19,7 +19,8 @@ if ! $as_owner mkdir -- "$1" 2>/dev/null && ! $as_creator test -d "$1"; then
 fi
 $as_creator chown --reference="$2" -- "$1" 2>/dev/null
 $as_creator chmod --reference="$2" -- "$1" 2>/dev/null
-if ! $as_owner test -w "$1"; then
+# shellcheck disable=SC2016  # The program test of uutils would ignore ACLs and further groups.
+if ! $as_owner sh -c 'test -w "$0"' "$1"; then
     echo "the owner of $2 can't write to the new directory: correct its owner with chown" >&2
     exit 1
 fi

@@ -69,7 +69,10 @@ is_lease_protected() {
     run_limited 5 sh -c '
         cd -P -- "$1" || exit
         [ -n "$(find . -maxdepth 0 -user 0 ! -perm /022)" ] || exit
-        [ -e .baton-fence ] || exec test -w .
+        if [ ! -e .baton-fence ]; then
+            [ -w . ] && exec test -w . # Only one of the two may ask the file server; see is_writable.
+            exit 1
+        fi
         [ -n "$(find .baton-fence -maxdepth 0 -type d ! -perm /022 \( -user 0 -o -nouser \))" ]' sh "$1"
 }
 
