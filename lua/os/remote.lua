@@ -72,7 +72,7 @@ function remote.shell(script, ...)
     return remote.as_root(command)
 end
 
---- Returns a command for a frequent probe of a directory that may hang. It costs half as much as other commands, and
+--- Returns a command for a frequent probe of a directory that may hang. node.sh does not supervise it, and it
 --- fails after `seconds`. The script must print only errors; a child that may hang must not inherit stdout or stderr.
 ---@param seconds number  the script's time limit; must be less than the request's timeout
 ---@param script string   for /bin/sh; gets the directory as $1, followed by the other arguments
