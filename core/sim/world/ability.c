@@ -120,11 +120,16 @@ static void assess_server(const struct sim *sim, int node, struct ability *a)
     a->fails_check = has_failing_stub(sim, node, SIM_STUB_CHECK);
 }
 
+/* A unit that has crashed at each start since its stop keeps the ending of that stop. */
+static bool is_left_stopped(const struct sim_resource *r)
+{
+    return !r->up && r->ending == SIM_ENDING_STOP && r->job != SIM_JOB_LOOPING;
+}
+
 static bool is_worked_on(const struct sim *sim, int node, const struct sim_resource *r)
 {
     bool is_restarted = r->job == SIM_JOB_STARTING && r->restarted_ms != 0;
-    bool is_upgraded =
-        !r->up && r->ending == SIM_ENDING_STOP && sim->now_ms < sim->node[node].upgrade_ms;
+    bool is_upgraded = is_left_stopped(r) && sim->now_ms < sim->node[node].upgrade_ms;
 
     return report_shows_jobs(r) && (is_restarted || is_upgraded);
 }
@@ -182,7 +187,7 @@ static void assess_state(const struct sim *sim, int node, int index, struct abil
         moves && !sim_is_resource_stopped(r) && model_is_resource_exclusive(sim, r->name);
     a->hides_start |= moves && r->was_started && (r->loops || r->queue_ms > 0) &&
                       model_is_resource_exclusive(sim, r->name) && !was_ever_shown(sim, r->name);
-    a->is_upgraded |= is_locked && !r->up && r->ending == SIM_ENDING_STOP;
+    a->is_upgraded |= is_locked && is_left_stopped(r);
     a->has_job |= a->is_upgraded || (r->job != SIM_JOB_NONE && r->job != SIM_JOB_LOOPING);
     a->runs_outside |= r->outside;
     if (is_new(sim, r)) {
