@@ -363,11 +363,17 @@ static int find_least_preferred(const struct site *site)
     return node;
 }
 
+/* A policy's own probe may never pass in the simulator, so a Degraded owner counts if it serves. */
 static bool is_active(const struct run *run, int node)
 {
-    const struct controller *controller = run_get_controller(run);
+    const struct group *group = run_get_group(run);
 
-    return controller != NULL && controller_group(controller)->node[node].fsm.state == FSM_ACTIVE;
+    if (group == NULL || group->owner != node) {
+        return false;
+    }
+    return group->node[node].fsm.state == FSM_ACTIVE ||
+           (group->node[node].fsm.state == FSM_DEGRADED &&
+            sim_is_node_serving(run_get_sim(run), node));
 }
 
 static bool is_moving_by_hand(const struct run *run)
@@ -396,24 +402,32 @@ static enum baton_err run_until_active(
     return err;
 }
 
-static const char *find_failed_step(const struct run *run)
+/* Returns the first failed step or refused command. Without one, returns the last notice. */
+static const char *explain_missed_move(const struct run *run)
 {
     const struct run_entry *entry;
     int count = run_get_entries(run, &entry);
+    const char *last = "the move does not begin";
 
     for (int i = 0; i < count; i++) {
-        if (entry[i].kind == RUN_STEP && !entry[i].begins && entry[i].outcome == GROUP_FAIL) {
+        bool has_ended =
+            entry[i].kind == RUN_OPERATOR || (entry[i].kind == RUN_STEP && !entry[i].begins);
+
+        if (has_ended && entry[i].outcome == GROUP_FAIL) {
             return entry[i].text;
         }
+        if (entry[i].kind == RUN_NOTICE) {
+            last = entry[i].text;
+        }
     }
-    return NULL;
+    return last;
 }
 
 /* Simulates one planned move without any fault. The explorer accepts a move that fails safely and
  * returns to the original node, so it can't detect a policy with which every move fails.
  *
- * Returns true if the move starts a resource too early, if the run ends in an error, or if a step
- * fails and the target never becomes active. `failure` then has the reason, and a scenario that the
+ * Returns true if the move starts a resource too early, if the run ends in an error, or if the
+ * target never becomes active. `failure` then has the reason, and a scenario that the
  * caller frees. */
 static bool planned_move_fails(
     const struct run_setup *setup, const struct policy_table *table,
@@ -446,7 +460,7 @@ static bool planned_move_fails(
     err = err == BATON_OK ? run_new(&trial, &run, &error) : err;
     err = err == BATON_OK ? run_until_active(run, target, end_s * 1000, &error) : err;
     if (err == BATON_OK && !is_active(run, target)) {
-        step = find_failed_step(run);
+        step = explain_missed_move(run);
     }
     unsafe = run != NULL && run_get_sim(run)->unsafe.at_ms >= 0;
     if (unsafe) {

@@ -28,6 +28,13 @@ check_policy || fail "policy check refuses a long start timeout"
 
 is_refused 'sql.stop = function() end sql.kill = sql.stop' 'can never move'
 is_refused 'sql.start = function() end' 'can never move'
+is_refused 'sql.status = function() return nil, "no idea" end' 'can never move'
+is_refused 'sql.start = function() return nil, "unreachable" end' 'can never move'
+
+# The simulator may not know what a policy's own code needs, so the move counts although the node stays Degraded.
+configure_with 'if true then return policy { resources = { sql }, health = function() return false, "never" end } end'
+check_policy >output 2>&1
+! grep -F 'can never move' output || fail "policy check overlooks a move that was made"
 
 # The repair of the requirement would mount the disk on the standby too.
 is_refused 'if true then return policy { resources = { require("systemd").unit "srv-my\\x2ddisk.mount" },
