@@ -11,7 +11,8 @@ permissions:
   contents: read
 
 jobs:
-  # A push runs "quick" and "lint", and the schedule all others. The lab needs namespaces and mounts, hence --privileged.
+  # A push runs "quick" and "lint", a tag "release" too, and the schedule all others. The lab needs namespaces and mounts,
+  # hence --privileged.
   test:
     name: ${{ matrix.suite }} on Debian ${{ matrix.debian }}
     runs-on: ubuntu-latest
@@ -20,7 +21,7 @@ jobs:
       fail-fast: false
       matrix:
         debian: ["12"]
-        suite: ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request') && '["quick"]' || '["release", "night", "coverage"]') }}
+        suite: ${{ fromJSON(startsWith(github.ref, 'refs/tags/v') && '["release"]' || (github.event_name == 'push' || github.event_name == 'pull_request') && '["quick"]' || '["release", "night", "coverage"]') }}
         include:
           - { debian: "13", suite: quick }
           - { debian: "12", suite: "lint" }
