@@ -34,6 +34,11 @@ local READS = {
     "^/(bin|sbin|lib[^/]*|usr/(bin|sbin|lib[^/]*|share|include))/",
     "^/var/lib/rpm/",
 
+    -- Baton's own files, which its short-lived commands read while the tracer runs.
+    "^/usr/local/sbin/baton-node$",
+    "^/(etc/baton-node|var/lib/baton-fencing-tokens)(/|$)",
+    "/zz-baton-permit[.]conf$",
+
     -- The machine's identity, accounts and administration.
     "^/etc/(hostname|hosts|mailname|machine-id|resolv[.]conf|fstab|localtime|timezone|ld[.]so[.]cache)$",
     "^/etc/(passwd|group|g?shadow|os-release|debian_version)$",

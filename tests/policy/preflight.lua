@@ -211,6 +211,7 @@ test("logs and caches are harmless, but data and configuration are not", functio
             .. "/var/lib/shop/catalog /var/lib/blog/a /opt/shop/a.log.db /srv/dev/a /runner/a /etc/shop/a "
             .. "/var/lib/shop/000003.log /var/lib/shop/a.tmp /srv/ann/Maildir/tmp/1 /var/lib/kafka/logs/a /srv/cache" },
         { reads, true, "/usr/lib/a.so /usr/share/a /etc/hostname /etc/passwd /etc/ssl/certs/a /etc/aliases.db" },
+        { reads, true, "/usr/local/sbin/baton-node /etc/baton-node/shop/stop /var/lib/baton-fencing-tokens/shop" },
         { reads, false, "/etc/shop/a.conf /etc/ssl/private/a.key /etc/hosts.allow /usr/local/etc/a /opt/shop/bin/a "
             .. "/var/www/index.html /etc/postfix/main.cf /etc/aliases" },
         { mail_reads, true, "/etc/postfix/main.cf /etc/aliases" },
