@@ -1,5 +1,6 @@
 #!/bin/bash
-# Follows baton-floating-ip(7) from one server with Debian's settings and local mail to a guarded pair.
+# Follows baton-floating-ip(7) from one server with Debian's settings and local mail to a guarded pair. It runs
+# on Debian 12 and 13: see LAB_SYSTEM.
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" expect
 # shellcheck source=tests/lab/lab
@@ -12,20 +13,32 @@ page=baton-floating-ip.7
 lab_machines
 messages_listen
 
-as_anna() { # ADDRESS PYTHON
-    lab_on client /usr/bin/python3 -c "import imaplib, smtplib
-imap = imaplib.IMAP4('$1', timeout=20)
-imap.login('anna', 'secret')
-$2"
+as_user() { # USER ADDRESS PYTHON
+    lab_on client /usr/bin/python3 -c "import imaplib, re, smtplib
+imap = imaplib.IMAP4('$2', timeout=20)
+imap.login('$1', 'secret')
+$3"
 }
-send_mail() { as_anna "$1" "smtplib.SMTP('$1', timeout=20).sendmail('ben@baton.test', 'anna@baton.test', 'Subject: hi')"; }
-has_mails() { as_anna "$1" "assert imap.select('$2') == ('OK', [b'$3'])"; } # ADDRESS FOLDER NUMBER
+
+# send_mails ADDRESS WORD: anna and ben each get a mail with the subject WORD-for-USER.
+send_mails() {
+    as_user anna "$1" "for user in 'anna', 'ben':
+    smtplib.SMTP('$1', timeout=20).sendmail('post@baton.test', user + '@baton.test', 'Subject: $2-for-' + user)"
+}
+
+# has_mails USER FOLDER WORD…: of those mails, the folder at the floating address has exactly these.
+has_mails() {
+    local words=("${@:3}")
+    as_user "$1" "$LAB_FLOATING" "assert imap.select('$2')[0] == 'OK'
+print(*re.findall(r'\w+-for-\w+', str(imap.fetch('1:*', 'ENVELOPE'))))" | diff - <(echo "${words[@]/%/-for-$1}")
+}
+have_mails() { has_mails anna INBOX "$@" && has_mails ben INBOX "$@"; } # WORD…
 
 first=$(lab_address server01)
 tutorial_begin || lab_broken "can't prepare the servers"
-require "the single server accepts mail" wait_for 30 send_mail "$first"
-require "... and keeps it on its own disk" wait_for 30 lab_on server01 test -s /var/mail/anna
-require "anna files a copy" as_anna "$first" "imap.create('old/v1.0'); imap.select(); imap.copy('1', 'old/v1.0')"
+require "the single server accepts mail" wait_for 30 send_mails "$first" old
+require "... and keeps it on its own disk" wait_for 30 lab_on server01 test -s /var/mail/anna -a -s /var/mail/ben
+require "anna files a copy" as_user anna "$first" "imap.create('old/v1.0'); imap.select(); imap.copy('1', 'old/v1.0')"
 
 tutorial_make_pair
 lab_start_client
@@ -37,7 +50,7 @@ check "its plan fits a screen" test "$(sed -n '/^Baton will:/,/Go ahead/p' "$LAB
 check "the group has the mail policy" lab_on server03 grep 'extends = "postfix-floating-ip"' /etc/baton/mail.lua
 check "neither server would bounce mail" lab_parallel "${LAB_NODES[*]}" lab_on \
     sh -c 'postconf -Ph local/unix/soft_bounce | grep -x yes'
-check "the old mail is at the floating address" has_mails "$LAB_FLOATING" INBOX 1
+check "each user's old mail is at the floating address" have_mails old
 check "the move and its return" manual_type server03 $page move
 check "the test message has arrived" messages_expect TEST
 check "no message reports a failure" not grep -rE 'Subject.*(fail[eu]|DOWN)' "$MAILBOX"
@@ -73,9 +86,9 @@ require "... and all is well again" wait_for 60 lab_all_well server01
 lab_power_off server01
 require "after a power cut, server02 takes over by itself" wait_for 60 lab_is_active server02
 check "the status reads as on the page" wait_for 30 lab_headline_has "$(grep '^mail runs on server02' "$(manual_file $page)")"
-check "it accepts mail" send_mail "$LAB_FLOATING"
-check "it has the old and the new mail" wait_for 30 has_mails "$LAB_FLOATING" INBOX 2
-check "... and the folder" has_mails "$LAB_FLOATING" old/v1.0 1
+check "it accepts mail" send_mails "$LAB_FLOATING" new
+check "each user has the old and the new mail" wait_for 30 have_mails old new
+check "... and the folder" has_mails anna old/v1.0 old
 
 lab_boot server01
 require "server01 returns as the standby" wait_for 60 lab_all_well server02
