@@ -86,6 +86,7 @@ has_local_users() {
 list_people() { awk -F: '$3 >= 1000 && $3 != 65534' /etc/passwd; }
 
 # Sets $dovecot to lines of a setting, a tab and the value. A setting has its sections before it: "userdb/driver".
+# The variables of Dovecot 2.4 lose their spaces, so that a path is one word: "%{user|domain}".
 read_dovecot() {
     if ! dovecot=$(doveconf -c "$dovecot_config" -nP 2>/dev/null); then
         echo "Dovecot's configuration is missing or invalid; run doveconf -n" >&2
@@ -94,6 +95,7 @@ read_dovecot() {
     dovecot=$(printf '%s\n' "$dovecot" | awk 'BEGIN { depth = 0 }
         { sub(/^ +/, "") }
         /^#/ { next }
+        { while (match($0, /%[{][^} ]* /)) $0 = substr($0, 1, RSTART + RLENGTH - 2) substr($0, RSTART + RLENGTH) }
         /^[^ ]+ =/ { print path[depth] $1 "\t" substr($0, length($1) + 4); next }
         / [{]$/ {
             name = path[depth] substr($0, 1, length($0) - 2)

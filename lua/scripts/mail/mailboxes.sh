@@ -61,14 +61,52 @@ print_homes() {
     fi
 }
 
-list_virtual_homes() {
-    get_dovecot 'mail_home|userdb.*/home'
-    get_dovecot 'userdb.*' | tr ' ' '\n' | sed -n 's/^home=//p'
-    if ! get_dovecot 'userdb.*/override_fields' | grep -q home=; then
-        for file in $(list_user_files); do
-            read_text "$file" | cut -s -d: -f6
-        done
+# Prints the home of each user in Dovecot's files, or "-" for a user without one.
+list_homes_in_files() {
+    if [ -n "$(get_dovecot 'userdb.*/fields/home')" ] || get_dovecot 'userdb.*/override_fields' | grep -q home=; then
+        return 0
     fi
+    for file in $(list_user_files); do
+        read_text "$file" | awk -F: '{ print ($6 == "" ? "-" : $6) }'
+    done
+}
+
+# Returns true if a user may get no home from the userdb.
+may_lack_home() { # HOMES_IN_FILES
+    userdbs=$(printf '%s\n' "$dovecot" | cut -f1 | grep -c '^userdb[^/]*$')
+    if [ "$userdbs" = 1 ] && has_system_logins; then
+        return 1
+    elif get_dovecot 'userdb.*query' | grep -qw home; then
+        return 1
+    fi
+    [ -z "$1" ] || printf '%s\n' "$1" | grep -qx -e -
+}
+
+# The home from a userdb overrides mail_home, which Debian 13 sets to a local path.
+list_virtual_homes() {
+    named=$(get_dovecot 'userdb.*/home(:default)?' && get_dovecot 'userdb.*' | tr ' ' '\n' | sed -n 's/^home=//p')
+    listed=$(list_homes_in_files)
+    printf '%s\n' "$named" "$listed"
+    if [ -z "$named" ] && may_lack_home "$listed"; then
+        get_dovecot mail_home
+    fi
+}
+
+# get_effective SETTING: prints a path of Dovecot 2.4. A userdb overrides the namespace, which overrides the global one.
+get_effective() {
+    for section in 'userdb.*/fields/' 'namespace inbox/' ''; do
+        if printf '%s\n' "$dovecot" | cut -f1 | grep -qx "$section$1"; then
+            get_dovecot "$section$1"
+            return
+        fi
+    done
+}
+
+# Indexes may be local.
+list_dovecot_paths() {
+    get_dovecot 'mail_location|namespace inbox/location' | tr : '\n' | sed -E 's/^(INBOX|ALT)=//'
+    get_effective mail_path
+    get_effective mail_inbox_path
 }
 
 print_dovecot_place() { # PATH
@@ -122,9 +160,7 @@ if has_local_mailboxes && uses_agent local && [ -z "$(read_setting mailbox_trans
         print_place "Postfix's mail_spool_directory" "$(read_setting mail_spool_directory)"
     fi
 fi
-# Indexes may be local.
-for path in $(get_dovecot 'mail_location|namespace inbox/location|mail_path|mail_inbox_path' | tr : '\n' |
-    sed -E 's/^(INBOX|ALT)=//; s/^%(h|[{]home[}])/~/'); do
+for path in $(list_dovecot_paths | sed -E 's/^%(h|[{]home[}])/~/'); do
     print_dovecot_place "$path"
 done
 if ! $has_place && [ -n "$dovecot" ]; then

@@ -37,6 +37,32 @@ expect 'local local' /srv/mail "$imap"$'\n'"$location/srv/mail2"
 expect 'local local' '' "$imap"$'\n'"$location/srv/mail/boxes" mail_spool_directory=/srv/mail/boxes/
 expect unknown '' "$imap" virtual_mailbox_domains=baton.test virtual_transport=lmtp:unix:private/dovecot-lmtp
 
+# Debian 13 sets these paths. What overrides them counts.
+if [[ $location == mail_path* ]]; then
+    stock=$imap$'\nmail_home = /home/%{user | username}\nmail_path = %{home}/mail\nmail_inbox_path = /var/mail/%{user}\n'
+    maildir=$stock$'mail_path = ~/Maildir\nmail_inbox_path =\n'
+    home='/srv/mail/%{user | domain}/%{user | username}'
+    virtual=(virtual_mailbox_domains=baton.test virtual_transport=lmtp:unix:private/dovecot-lmtp)
+    static=$'userdb static {\nfields {\n%s\n}\n}'
+    printf -v file 'userdb passwd-file {\npasswd_file_path = %s\n}' "$work/users"
+    expect_virtual() { expect "$1" /srv/mail "$2" "${virtual[@]}"; } # VERDICTS DOVECOT_CONF
+
+    expect_virtual 'local local' "$stock"
+    expect_virtual 'shared local' "${stock}mail_path = $home"
+    expect_virtual shared "${maildir}mail_home = $home"
+    expect_virtual shared "$maildir${static/\%s/home = $home}"
+    expect_virtual local "${maildir}mail_home = $home"$'\n'"${static/\%s/home = /var/vmail}"
+    expect_virtual shared "$maildir${static/\%s/mail_path = $home}"
+    expect_virtual shared "$stock"$'namespace inbox {\nmail_path = /srv/mail/%{user}\nmail_inbox_path = .\n}'
+    expect_virtual unknown "$maildir"$'userdb sql {\nquery = SELECT home FROM users\n}'
+    expect_virtual local "$maildir"$'userdb sql {\nquery = SELECT uid FROM users\n}'
+    echo 'anna:x:1:1::/srv/mail/anna' >"$work/users"
+    expect_virtual shared "$maildir$file"
+    echo 'ben:x:1:1::' >>"$work/users"
+    expect_virtual 'shared local' "$maildir$file"
+    expect_virtual unknown "$maildir"$'userdb passwd {\n}'
+fi
+
 # Relays
 expect '' '' ''
 expect '' '' "$imap" mydestination=
