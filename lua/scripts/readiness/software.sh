@@ -6,6 +6,7 @@ for unit; do
     dpkg-query -W -f '${db:Status-Status} ${Package} ${Version}\n' "$name" "$name-*" 2>/dev/null | sed -n 's/^installed/package/p'
     [ -e /var/lib/dpkg/status ] || rpm -qa --qf 'package %{NAME} %{EVR}\n' "$name" "$name-*" 2>/dev/null
     program=$(systemctl show --value -p ExecStart -- "$unit" | sed -n '1s/^{ path=\([^ ]*\) .*/\1/p')
+    program=$(PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin command -v "$program") # as systemd does
     case $program in
     */sh | */bash | */true | */env) ;;
     /*) [ ! -f "$program" ] || echo "program $program $(cksum <"$program")" ;;

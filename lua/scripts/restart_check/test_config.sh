@@ -7,7 +7,7 @@ PATH=$PATH:/usr/sbin:/usr/local/sbin
 mode=$1 program=$2
 shift 2
 [ "$mode" = known ] || exec "$program" "$@"
-command -v "$program" || exit
+program=$(command -v "$program") || exit # A unit may name it without a directory.
 arguments=$*
 
 # get_option NAME…: prints the value of the last of those options in the start command.

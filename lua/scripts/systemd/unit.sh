@@ -78,7 +78,7 @@ has_lost_master() {
     esac
     get_property ExecStop
     case $value in
-    *path=*/postmulti\ * | *path=*/postfix\ *) ;;
+    *[=/]postmulti' ; argv'* | *[=/]postfix' ; argv'*) ;;
     *) return 1 ;;
     esac
     if read -r pid <"$cgroup/cgroup.procs" && read -r program <"/proc/$pid/comm" && [ "$program" = master ]; then
