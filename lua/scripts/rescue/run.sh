@@ -31,10 +31,12 @@ check_address() {
             ip -o link show | grep -qF " $mac " || fail "${1%/*} still answers, from $mac. $advice"
         done
     elif ! has_address "$1"; then
+        # The ping makes the kernel ask for the neighbour again. A machine that ignores pings still answers that.
+        ip neigh flush to "${1%/*}" dev "$2" >/dev/null 2>&1
         ping -c 1 -w 2 "${1%/*}" >/dev/null 2>&1
-        case $? in
-        0) fail "${1%/*} still answers. $advice" ;;
-        1) ;;
+        case $?:$(ip neigh show to "${1%/*}" dev "$2") in
+        0:* | *REACHABLE*) fail "${1%/*} still answers. $advice" ;;
+        1:*) ;;
         *) fail "can't check whether ${1%/*} answers: is $2 up, and is perl or ping installed?" ;;
         esac
     fi
