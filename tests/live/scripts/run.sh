@@ -4,7 +4,7 @@
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 # shellcheck source=tests/able
-. "$LAB_ROOT/tests/able" nft perl apt-get
+. "$LAB_ROOT/tests/able" nft apt-get
 lab_load scripts
 lab_enter systemd "$@"
 parts=("${@:2}")

@@ -19,7 +19,7 @@ add_tables() {
         echo 'info@baton.test post@baton.test' >virtual; echo 'relay.test me:s3cret' >logins; echo 'root: post' >aliases
         postmap virtual logins; postalias aliases
         echo 'anna:{PLAIN}s3cret' >/etc/dovecot/users; mkdir /etc/site; echo a >/etc/site/key" || return
-    if [[ $(dovecot --version) == 2.3* ]]; then
+    if [[ $(lab_on "$1" dovecot --version) == 2.3* ]]; then
         printf 'passdb {\n driver = passwd-file\n args = /etc/dovecot/users\n}\n'
     else
         printf 'passdb passwd-file {\n passwd_file_path = /etc/dovecot/users\n}\n'
