@@ -63,7 +63,7 @@ endfunction()
 
 function(declare_test suite seconds class needs test)
   string(JOIN " " title ${test} ${ARGN})
-  string(REGEX REPLACE "[/ ]" "-" id ${title})
+  string(REGEX REPLACE "[/ =]" "-" id ${title})
   set(name "${suite}: ${title}")
   find_command(${test} ${ARGN})
   list(REMOVE_ITEM needs -)
