@@ -56,7 +56,7 @@ local seen_by_scenarios = {
     "slow_start", "slow_stop", "queue_start", "survive_stop", "survive_kill",
     "postpone", "lose_store", "restore_store", "restore_store_late",
     "replace", "action_late", "action_twice",
-    "roll_back_store", "slow_service", "jam_service", "hang_disk", "refuse_login", "miss_address", "break_service", "steal_address", "release_address", "kill_daemon", "start_daemon", "failover", "failback", "drill", "fence_drill", "pause", "resume", "stop", "start", "restart", "confirm_stopped", "maintenance",
+    "roll_back_store", "slow_service", "jam_service", "hang_disk", "refuse_login", "miss_address", "break_service", "steal_address", "release_address", "kill_daemon", "start_daemon", "failover", "failback", "drill", "fence_drill", "pause", "resume", "stop", "start", "restart", "confirm_stopped", "confirm_reset", "maintenance",
     "end_maintenance", "assume",
     "alert", "reload", "second_group", "begins", "fail_probe", "pass_probe", "command_prints", "url_answers",
     "fail_hook", "pass_hook", "slow_hook", "slow_warm_up", "probe_value", "keep",

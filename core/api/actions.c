@@ -327,7 +327,9 @@ void actions_confirm_stopped(struct control_client *client, const struct command
             "confirm-stopped needs \"node\" and \"reason\": say how you know that the node is off");
         return;
     }
-    run_journaled_command(client, command, GROUP_CMD_CONFIRM_STOPPED, command->node);
+    run_journaled_command(
+        client, command, command->reset ? GROUP_CMD_CONFIRM_RESET : GROUP_CMD_CONFIRM_STOPPED,
+        command->node);
 }
 
 void actions_maintenance(struct control_client *client, const struct command *command)

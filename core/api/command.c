@@ -43,6 +43,7 @@ static const struct key {
     {"observations", FLAG, offsetof(struct command, observations)},
     {"cancel", FLAG, offsetof(struct command, cancel)},
     {"fence", FLAG, offsetof(struct command, fence)},
+    {"reset", FLAG, offsetof(struct command, reset)},
     {"observe", FLAG, offsetof(struct command, observe)},
     {"dry_run", FLAG, offsetof(struct command, dry_run)},
     {"all", FLAG, offsetof(struct command, all)},

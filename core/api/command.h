@@ -9,7 +9,7 @@ struct command {
     const char *group, *to, *node, *reason, *by, *name, *role;
     const char *kind, *probe, *search, *at, *format, *removes, *config, *main;
     const char *body, *content_type; /* for a handler that parses the body itself */
-    bool force, wait, observations, cancel, end, fence, observe, dry_run, all, html;
+    bool force, wait, observations, cancel, end, fence, observe, reset, dry_run, all, html;
     json_t *events; /* a list of strings */
     json_t *files;  /* an object */
     int64_t since_ms, until_ms, after, limit, expires_ms, seed, id;

@@ -23,7 +23,7 @@ static const char *const actions[] = {
     "maintenance", "end_maintenance", "pause",        "resume",     "confirm_stopped",
     "drill",       "fence_drill",     "reload",       "alert.down", "alert.clear",
     "stop",        "start",           "restart",      "fail_hook",  "pass_hook",
-    "begins",      "slow_hook",       "probe_value",  "keep",
+    "begins",      "slow_hook",       "probe_value",  "keep",       "confirm_reset",
 };
 
 struct typed_event {

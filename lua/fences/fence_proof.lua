@@ -151,6 +151,15 @@ function Proof:set_trial(node, trial)
     end
 end
 
+--- Returns true if the node answers. Waits, but not for a silent node.
+---@param node Node
+---@return boolean
+function Proof.is_answering(_, node)
+    -- Asking a dead node would delay the failover. A heartbeat finds it silent before its status check has failed.
+    local may_answer = node.silent == false or (node.running ~= nil and not node.silent)
+    return may_answer and is_reachable(node)
+end
+
 --- Returns how long a status that may miss a migration waits for the node to answer again.
 ---@return number seconds
 function Proof:get_patience()
@@ -167,9 +176,7 @@ function Proof:accepts_off(node, began)
         resource.set_wait_reason "the fence says off, but may miss a migration"
         sleep(0.2)
     end
-    -- Asking a dead node would delay the failover. A heartbeat finds it silent before its status check has failed.
-    local may_answer = node.silent == false or (node.running ~= nil and not node.silent)
-    if may_answer and self:get_reading(node) and is_reachable(node) then
+    if self:get_reading(node) and self:is_answering(node) then
         self:set_reading(node, false)
     end
     return self:get_reading(node) == true

@@ -42,7 +42,7 @@ local QUERIES = { anywhere = "power", host = "host", unknown = "old_host" }
 ---@field reopen? fun(node: Node, seconds: number): boolean?, string?  with `get_action`: switch_on, whatever it cuts
 ---@field cuts_traffic? boolean  the configuration already shows that
 ---@field on_result? fun(node: Node, result: Result)  sees each answer of the switch's program
----@field key? string  identifies the switch among the group's
+---@field key? string  identifies the switch in ShutFences
 ---@field stays_off? boolean  the fence has power-on="false"
 
 --- Returns the simulator's name of what the status asks about.
@@ -161,6 +161,9 @@ local function power_off(switch, proof, node, was_on, began)
         proof:accepts_off(node) -- It withdraws the reading if the node answers again.
     end
     if is_off and confirm_off(switch, proof:get_reading(node), was_on, reply) then
+        if was_on == false and proof:is_answering(node) then
+            return false, "not proven off: the server answers after the power-off"
+        end
         return true, detail
     elseif is_off then
         detail = proof:explain(node)
@@ -238,7 +241,6 @@ function power_switch.make_fence(element, list, switch)
         fence_levels.raise_xml_error(element, "timeout must be %d to %d seconds", TIMEOUT_MIN, TIMEOUT_MAX)
     end
     local restorer
-    switch.key = ("%d %s"):format(element.number, switch.name)
     switch.stays_off = boolean.parse(element.attributes["power-on"]) == false
     if switch.stays_off then
         list.stays_off = list.stays_off or 'its fence has power-on="false"'

@@ -1,6 +1,6 @@
 --- Keeps a fence shut that may have cut only a node's traffic. The node then still has its addresses and its service.
 ---
---- A probe opens the fence once the node has a new boot, or once a person says so with `baton confirm-stopped`. Until
+--- A probe opens the fence once the node has a new boot, or once a person runs `baton confirm-stopped --reset`. Until
 --- then the probe fails, so the node is no standby. The state that must survive a restart is in the start record.
 
 local autostart = require "autostart"
@@ -142,6 +142,10 @@ function shut_fence.enable(list, switch)
         list.shut_fences = self
     end
     self.probe.timeout = math.max(self.probe.timeout, switch.timeout + 1)
+    switch.key = switch.name
+    while self.switches[switch.key] do -- Another fence's position may change with a reload, so the key has none.
+        switch.key = switch.key .. "+"
+    end
     self.switches[switch.key] = switch
     return self
 end

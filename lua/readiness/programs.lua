@@ -99,21 +99,21 @@ local function describe_loss(list, needed)
 end
 
 ---@param list ResourceList
+---@param known table<Node, table<string, true>>  the last answer of each node, which stands while it gives none
 ---@return boolean? passed
 ---@return string? detail
 ---@return Advice? advice
-local function check_programs(list)
+local function check_programs(list, known)
     local servers, advice, failure = {}, {}, nil
     local has_perl = true
     for _, node in ipairs(group.nodes) do
-        local missing, why = {}, nil ---@type table<string, true>?, string?
         if not (node.silent or remote.is_windows(node)) then
-            missing, why = find_missing(node)
+            local missing, why = find_missing(node)
+            known[node], failure = missing or known[node], failure or why
         end
-        failure = failure or why
-        has_perl = has_perl and missing ~= nil and not missing.perl and not node.silent
+        has_perl = has_perl and known[node] ~= nil and not known[node].perl
         local names = {}
-        for name in pairs(missing or {}) do
+        for name in pairs(known[node] or {}) do
             if not findings.is_accepted(name_finding(name)) then
                 table.insert(names, name)
                 servers[name] = tables.join(servers[name] or {}, { node.name })
@@ -143,8 +143,9 @@ end
 ---@param list ResourceList
 ---@return Check
 function programs.make_check(list)
+    local known = {}
     return check { name = "programs", title = "the servers have the programs that Baton needs", on = "group",
-        timeout = 30 * #group.nodes, run = function() return check_programs(list) end }
+        timeout = 30 * #group.nodes, run = function() return check_programs(list, known) end }
 end
 
 return programs

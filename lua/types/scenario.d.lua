@@ -888,6 +888,12 @@ function restart(options) end
 ---@return ScenarioAction
 function confirm_stopped(node, options) end
 
+--- Runs `baton confirm-stopped --reset` for a node.
+---@param node string
+---@param options? { reason?: string }
+---@return ScenarioAction
+function confirm_reset(node, options) end
+
 --- Runs `baton maintenance` for a node; the option `ends` sets the end time.
 ---@param node string
 ---@param options? { reason?: string, ends?: Duration }

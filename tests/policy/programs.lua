@@ -10,13 +10,17 @@ local function run_check(answer, options)
     local host = minihost.new { answer = function(request)
         return request.command[#request.command] == "packages" and { out = "dnf\n" } or answer
     end }
-    host.node "server01"
-    host.node "server02"
+    local nodes = { host.node "server01", host.node "server02" }
     host.require("setting_values").values.accepted = options.accepted
     local store = { seen = { untraceable = options.untraceable } }
     function store.update(_, fields) store.seen = fields end
     local list = { probes = options.probes or {}, get_start_record = function() return { observations = store } end }
-    local passed, detail, advice = host.require("programs").make_check(list).run()
+    local run = host.require("programs").make_check(list).run
+    if options.falls_silent then
+        run()
+        nodes[1].silent, nodes[2].silent = true, true
+    end
+    local passed, detail, advice = run()
     return passed, detail, advice and host.require("advice_text").format(advice), store.seen
 end
 
@@ -35,6 +39,10 @@ test("no answer, a cut-off one and an error do not pass", function()
         equal((run_check(answer)), nil)
     end
     equal((run_check {}), true)
+end)
+
+test("the finding stays while its server is silent", function()
+    equal((run_check(NO_PERL, { falls_silent = true })), false)
 end)
 
 test("a missing program can be accepted", function()

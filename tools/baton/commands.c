@@ -114,9 +114,7 @@ const struct command commands[] = {
      NULL, "  baton resume mail\n"},
     {"confirm-stopped", "[GROUP] NODE --reason TEXT", 2, 2, command_confirm_stopped,
      "confirm that a node is off or no longer runs the service",
-     "Be certain: if the node still runs the service, the result is a split brain.\n"
-     "For a node behind a shut traffic fence, this says that the node was reset, and opens the\n"
-     "fence.\n",
+     "Be certain: if the node still runs the service, the result is a split brain.\n",
      "  baton confirm-stopped mail server01 --reason \"switched off at the PDU, 3:12\"\n"},
     {"announce", "[GROUP]", 1, 1, command_announce,
      "announce the floating address on its network again",

@@ -41,9 +41,10 @@ enum group_command {
     GROUP_CMD_FENCE_DRILL,     /* fail over to `node`, fencing the active node instead of a stop */
     GROUP_CMD_STOP,            /* keep the service stopped until GROUP_CMD_START */
     GROUP_CMD_START,
-    GROUP_CMD_RESTART, /* restart the service on the owner */
-    GROUP_CMD_RELOAD,  /* record that the policy was reloaded */
-    GROUP_CMD_REMOVE,  /* record that the group is removed, so that its name can be used again */
+    GROUP_CMD_RESTART,       /* restart the service on the owner */
+    GROUP_CMD_CONFIRM_RESET, /* like GROUP_CMD_CONFIRM_STOPPED, and opens a shut traffic fence */
+    GROUP_CMD_RELOAD,        /* record that the policy was reloaded */
+    GROUP_CMD_REMOVE, /* record that the group is removed, so that its name can be used again */
 };
 
 /* How the group has handled an alarm from a monitoring system. */

@@ -244,9 +244,9 @@ struct group_node {
     struct group_identity identity;       /* fencing_token.c */
     struct group_maintenance maintenance; /* maintenance.c */
     struct group_reports would;           /* shadow.c */
-    unsigned guards;      /* transition.c: bit set of the transitions whose guards are true */
-    int64_t fenced_ms;    /* when another group switched the server off, until that counts; or 0 */
-    int64_t confirmed_ms; /* commands.c: when an operator confirmed the stop of a clear node */
+    unsigned guards;   /* transition.c: bit set of the transitions whose guards are true */
+    int64_t fenced_ms; /* when another group switched the server off, until that counts; or 0 */
+    int64_t reset_ms;  /* when an operator last confirmed a reset of the server; or 0 */
 };
 
 static inline bool group_node_is_clear(const struct group_node *node)

@@ -316,11 +316,9 @@ static bool describe_shut_fence(const json_t *group, const json_t *node, struct 
     APPEND(problem->cause, "%s is fenced, and %s.", name, get_string(probe, "detail"));
     APPEND(
         problem->advice,
-        "Reset %s before anybody opens the fence. Baton opens it when it sees a new boot, or "
-        "after: "
-        "baton confirm-stopped %s %s%s --reason reset",
-        name, get_string(group, "name"), name,
-        member_equals(node, "status", "unknown") ? "" : " --force");
+        "Reset %s before anybody opens the fence. If it then stays shut, run: baton "
+        "confirm-stopped %s %s --reset --reason TEXT",
+        name, get_string(group, "name"), name);
     return true;
 }
 

@@ -261,7 +261,9 @@ static void run_operator_command(struct run *run, const struct scenario_action *
         trace_update_entry(run, line, GROUP_OK, "%s: no change: %.600s", text, refused.text);
     } else if (refused.code != BATON_OK) {
         trace_update_entry(run, line, GROUP_FAIL, "%s: refused: %.600s", text, refused.text);
-    } else if (action->command == GROUP_CMD_CONFIRM_STOPPED) {
+    } else if (
+        action->command == GROUP_CMD_CONFIRM_STOPPED ||
+        action->command == GROUP_CMD_CONFIRM_RESET) {
         sim_exempt_node(run->sim, action->node);
     }
 }

@@ -494,7 +494,7 @@ local function define_operator_command(fn, name, of_node, keys)
             node = parse_optional(parse_node, given.to, "to") or about,
             ends_ms = parse_optional(parse_time, given.ends, "ends") or -1 }
         made.reason = parse_optional(check_string, given.reason, "reason", "the value", host.text_size)
-        if fn == "confirm_stopped" and not made.reason then
+        if (fn == "confirm_stopped" or fn == "confirm_reset") and not made.reason then
             made.reason = "as the scenario says"
         end
         return new_action("command", made)
@@ -511,6 +511,7 @@ define_operator_command("stop", "stop")
 define_operator_command("start", "start")
 define_operator_command("restart", "restart")
 define_operator_command("confirm_stopped", "confirm-stopped", true)
+define_operator_command("confirm_reset", "confirm-stopped --reset", true)
 define_operator_command("maintenance", "maintenance", true, { "ends", "reason" })
 define_operator_command("end_maintenance", "end of maintenance", true)
 

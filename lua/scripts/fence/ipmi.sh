@@ -10,20 +10,29 @@ fail() {
 }
 
 command -v ipmitool >/dev/null || fail "ipmitool is not installed on the controller"
-run_ipmitool() { output=$(ipmitool -E "$@" chassis power "$action" 2>&1 </dev/null); }
+
+# Sets $output, and $outcome to done, unanswered, other-suite, denied or failed.
+run_ipmitool() { # OPTION…
+    output=$(ipmitool -E -v "$@" chassis power "$action" 2>&1 </dev/null)
+    case $?:$output in
+    0:*) outcome='done' ;;
+    *'Get Auth Capabilities'* | *'Get Channel Authentication Capabilities'*) outcome=unanswered ;;
+    *'Error in open session response'*) outcome=other-suite ;;
+    *'HMAC is invalid'* | *'unauthorized name'*) outcome=denied ;;
+    *) outcome=failed ;;
+    esac
+}
 
 # ipmitool chooses between the cipher suites 17 and 3 by a request that older BMCs never answer, and waits for all its
-# retries. So the first attempt names the suite. It is also short, because a server without power has no BMC either, and
-# the next fence waits. Only a BMC that has answered gets a second, patient attempt.
-if ! run_ipmitool -v -C 17 -N 2 -R 1 "$@"; then
-    case $output in
-    *'Get Auth Capabilities'* | *'Get Channel Authentication Capabilities'*)
-        fail "the BMC does not answer: $(printf '%s\n' "$output" | tail -n 1)"
-        ;;
-    *'Error in open session response'*) set -- -C 3 "$@" ;;
-    esac
-    run_ipmitool -N 4 -R 2 "$@" || fail "$output"
-fi
+# retries. So the suite is named. The first attempts are short, because a server without power has no BMC either, and
+# the next fence waits. Only a BMC that has answered gets a patient one.
+run_ipmitool -C 17 -N 2 -R 1 "$@"
+[ $outcome != unanswered ] || run_ipmitool -C 17 -N 1 -R 1 "$@"
+case $outcome in
+other-suite) run_ipmitool -C 3 -N 4 -R 2 "$@" ;;
+failed) run_ipmitool -N 4 -R 2 "$@" ;;
+esac
+[ $outcome = 'done' ] || fail "$(printf '%s\n' "$output" | tail -n 2 | paste -sd ' ')"
 [ "$action" = status ] || exit 0
 case $output in
 *"Chassis Power is on"*) exit 0 ;;

@@ -44,6 +44,8 @@ const struct option_row option_rows[] = {
      "recorded in the history"},
     {"pause", "reason", TEXT(reason, "TEXT"), "why the group is paused; shown in baton status"},
     {"confirm-stopped", "reason", TEXT(reason, "TEXT"), "how you know that the node is stopped"},
+    {"confirm-stopped", "reset", FLAG(reset),
+     "the node was reset: open a fence that has cut its traffic"},
     {"maintenance", "reason", TEXT(reason, "TEXT"), "what you are doing; shown in baton status"},
     {"maintenance", "until", TEXT(until, "TIME"),
      "end at TIME, such as 2h, 03:00 or 2026-11-24T03:00:00Z.\n"

@@ -254,7 +254,12 @@ int command_confirm_stopped(const struct args *args)
     }
     request = move_build_request(args, "confirm-stopped");
     json_object_set_new(request, "node", text_to_json(args->arg[1]));
-    snprintf(done, sizeof done, "%.63s is recorded as stopped", args->arg[1]);
+    if (args->reset) {
+        json_object_set_new(request, "reset", json_true());
+    }
+    snprintf(
+        done, sizeof done, "%.63s is recorded as %s", args->arg[1],
+        args->reset ? "reset" : "stopped");
     code = move_send_command(args, request, done);
     return code == BATON_DONE && !args->json ? status_show_summary(args) : code;
 }

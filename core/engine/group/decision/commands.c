@@ -290,6 +290,14 @@ static enum baton_err execute_confirm_stopped(
 
     bool is_seen_stopped = group_node_is_clear(n) && serving_is_seen(g, node);
 
+    /* A plain confirmation may rest on the shut fence itself, and so must not open it. */
+    if (ev->u.operator.command == GROUP_CMD_CONFIRM_RESET) {
+        n->reset_ms = g->now_ms;
+        if (is_seen_stopped) {
+            effects_add_notice(fx, GROUP_NOTICE_NOTED, node, "%s", why);
+            return BATON_OK;
+        }
+    }
     if (is_seen_stopped && n->failures.stops == 0 && !ev->u.operator.force) {
         return refuse_confirmation(g, n, error);
     }
@@ -298,10 +306,6 @@ static enum baton_err execute_confirm_stopped(
     }
     if (g->intent.target == node) {
         intent_end_move(g, fx, false, why);
-    }
-    /* This opens a shut fence. A confirmation that ends a wait may rest on that very fence. */
-    if (group_node_is_clear(n)) {
-        n->confirmed_ms = g->now_ms;
     }
     belief_apply(g, fx, node, EVIDENCE_FENCED);
     fencing_token_forget(g, node);
@@ -351,7 +355,9 @@ enum baton_err commands_execute(
         why, "%s by %s%s%s", group_command_name(ev->u.operator.command), ev->u.operator.by,
         reason != NULL ? ": " : "", reason != NULL ? reason : "");
 
-    bool is_risky = ev->u.operator.force || ev->u.operator.command == GROUP_CMD_CONFIRM_STOPPED;
+    bool is_risky = ev->u.operator.force ||
+                    ev->u.operator.command == GROUP_CMD_CONFIRM_STOPPED ||
+                    ev->u.operator.command == GROUP_CMD_CONFIRM_RESET;
 
     if (reason == NULL && is_risky) {
         return baton_fail(
@@ -381,6 +387,7 @@ enum baton_err commands_execute(
     case GROUP_CMD_RESUME:
         return wanted_resume(g, fx, why, error);
     case GROUP_CMD_CONFIRM_STOPPED:
+    case GROUP_CMD_CONFIRM_RESET:
         return execute_confirm_stopped(g, fx, ev, why, error);
     case GROUP_CMD_MAINTENANCE:
     case GROUP_CMD_MAINTAINED:

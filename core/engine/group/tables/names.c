@@ -249,6 +249,7 @@ const char *group_command_name(enum group_command command)
         [GROUP_CMD_STOP] = "stop",
         [GROUP_CMD_START] = "start",
         [GROUP_CMD_RESTART] = "restart",
+        [GROUP_CMD_CONFIRM_RESET] = "confirm-stopped --reset",
         [GROUP_CMD_REMOVE] = "removal",
     };
 

@@ -442,17 +442,17 @@ static int get_machine(lua_State *L)
 }
 
 /* Implements get_confirmation(node): pushes the time, as of now(), at which an operator last
- * confirmed the stop of a node that was fenced already; or nil. [-0, +1] MAY_THROW */
+ * confirmed a reset of the node; or nil. [-0, +1] MAY_THROW */
 static int get_confirmation(lua_State *L)
 {
     struct policy *policy = host_get_policy(L);
-    int64_t confirmed_ms = policy->group->node[check_node(L, 1)].confirmed_ms;
+    int64_t reset_ms = policy->group->node[check_node(L, 1)].reset_ms;
 
     memo_mark_uncacheable(policy);
-    if (confirmed_ms == 0) {
+    if (reset_ms == 0) {
         lua_pushnil(L);
     } else {
-        lua_pushnumber(L, (lua_Number)confirmed_ms / 1000);
+        lua_pushnumber(L, (lua_Number)reset_ms / 1000);
     }
     return 1;
 }

@@ -9,7 +9,7 @@ return scenario "a port stays shut until a person says that the server was reset
     expect.degraded("server01", { from = 430, to = 1200 }),
     at(1200, crash "server01"),
     at(1210, recover "server01"),
-    at(1230, confirm_stopped "server01"),
+    at(1230, confirm_reset "server01"),
     expect.logged("the fence fence_ifmib is open again", { from = 1230, by = 1235 }),
     expect.standby("server01", { by = 1290 }),
     expect.never "two nodes serve",
