@@ -94,7 +94,8 @@ function remote.change_timeout(seconds, command)
     local _, at = tables.find(command, function(word) return word == "run_limited" end)
     local script, first_argument = command[at + 4], at + 6
     local changed, env = remote.shell_with_timeout(seconds, script, table.unpack(command, first_argument))
-    return tables.join({ table.unpack(command, 1, at - 1) }, changed), env
+    local prefix = { table.unpack(command, 1, at - 4) } -- The words "sh -c RUN_LIMITED" precede that name.
+    return tables.join(prefix, changed), env
 end
 
 local AS_OWNER = script_file "remote/find_owner.sh" .. "\n" .. script_file "remote/as_owner.sh"

@@ -278,4 +278,17 @@ test("the fingerprint covers all that the status depends on", function()
     end
 end)
 
+test("a command with another time limit runs its script, and ends at that limit", function()
+    local remote = minihost.new {}.require "remote"
+    local function run(seconds, script)
+        local words = {}
+        for i, word in ipairs((remote.change_timeout(seconds, (remote.shell_with_timeout(5, script, "/srv"))))) do
+            words[i] = quote(word)
+        end
+        return (run_script(table.concat(words, " ") .. "; echo $?"))
+    end
+    equal(run(9, 'sleep 0.2; echo "$1"'), "/srv 0")
+    equal(run(0.1, "sleep 3"), tostring(remote.TIMED_OUT))
+end)
+
 minihost.finish()
