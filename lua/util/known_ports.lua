@@ -59,7 +59,7 @@ local ROWS = {
         extra_request = "\128\0\0\40BATN\0\0\0\0\0\0\0\2\0\1\134\163\0\0\0\4" .. ("\0"):rep(20) },
     { port = 445, name = "smb", tls = "none", extra_request = SMB },
     { port = 21, name = "ftp", tls = "starttls", greeting = "220" },
-    { port = 22, name = "ssh", tls = "none", greeting = "SSH-" },
+    { port = 22, name = "ssh", tls = "none" }, -- sshd penalises a client that only reads its greeting.
     { port = 465, name = "smtp", tls = "implicit", services = MTAS },
     { port = 993, name = "imap", tls = "implicit", services = MAILBOXES },
     { port = 995, name = "pop3", tls = "implicit", services = MAILBOXES },

@@ -6,6 +6,10 @@
 #define SSH_ARGS_MAX 64
 #define SSH_FAILED   255 /* exit code with which ssh reports its own failure */
 
+/* What sshd sends in place of its version when it drops a connection, and what that means. */
+#define SSH_DROP_NOTICE "Not allowed at this time"
+#define SSH_DROP_REASON "sshd locks the controller out for now (PerSourcePenalties or MaxStartups)"
+
 struct ssh_args { /* argument vector; empty if zeroed */
     int count;
     char *arg[SSH_ARGS_MAX + 1]; /* malloc'd strings; NULL-terminated */

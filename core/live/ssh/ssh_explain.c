@@ -63,6 +63,8 @@ void ssh_explain_error(
             "%s refused the login: ssh offered more keys than sshd's MaxAuthTries allows; name "
             "the right one with identity= of <ssh>",
             name);
+    } else if (strstr(err, SSH_DROP_NOTICE) != NULL) {
+        snprintf(text, size, "ssh to %s failed: %s", name, SSH_DROP_REASON);
     } else if (line[0] != 0) {
         snprintf(text, size, "ssh to %s failed: %s", name, line);
     } else {

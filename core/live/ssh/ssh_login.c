@@ -112,6 +112,9 @@ static void parse_log_line(struct ssh_login *login, const char *line)
         append_error(login, skip_log_prefix(line));
         return;
     }
+    if (strstr(line, ": " SSH_DROP_NOTICE) != NULL) {
+        append_error(login, SSH_DROP_NOTICE);
+    }
     for (size_t i = 0; i < sizeof progress / sizeof progress[0]; i++) {
         const char *found = strstr(line, progress[i].phrase);
 

@@ -6,27 +6,44 @@
 #include <stdlib.h>
 #include <string.h>
 
-char *change_find_same_key(
-    const struct config_node *node, const char *known_hosts, const char *old, const char *new)
+/* Returns the line of `scanned`, which it modifies, whose key is in `known`; malloc'd, or NULL. */
+static char *find_known_line(char *scanned, const char *known)
 {
-    struct config_node was = *node;
-    struct new_output known, scanned;
-    char port[16], *rest;
+    char *rest;
 
-    was.address = strdup(old);
-    new_find_host_keys(&was, known_hosts, &known);
-    free(was.address);
-    snprintf(port, sizeof port, "%d", node->ssh.port != 0 ? node->ssh.port : 22);
-    new_run_program((const char *[]){"ssh-keyscan", "-p", port, "--", new, NULL}, NULL, &scanned);
-    for (const char *line = strtok_r(scanned.out, "\n", &rest); line != NULL;
+    for (const char *line = strtok_r(scanned, "\n", &rest); line != NULL;
          line = strtok_r(NULL, "\n", &rest)) {
         const char *key = strrchr(line, ' ');
 
-        if (line[0] != '#' && key != NULL && strstr(known.out, key) != NULL) {
+        if (line[0] != '#' && key != NULL && strstr(known, key) != NULL) {
             return strdup(line);
         }
     }
     return NULL;
+}
+
+/* Scans only the known types of key: a full scan would earn 5 s of penalties for each group. */
+char *change_find_same_key(
+    const struct config_node *node, const char *known_hosts, const char *old, const char *new)
+{
+    static const struct {
+        const char *type, *in_line;
+    } types[] = {{"ed25519", " ssh-ed25519 "}, {"ecdsa", " ecdsa-sha2-"}, {"rsa", " ssh-rsa "}};
+    struct config_node was = *node;
+    struct new_output known, scanned;
+    int port = node->ssh.port != 0 ? node->ssh.port : 22;
+    char *line = NULL;
+
+    was.address = strdup(old);
+    new_find_host_keys(&was, known_hosts, &known);
+    free(was.address);
+    for (size_t i = 0; line == NULL && i < sizeof types / sizeof types[0]; i++) {
+        if (strstr(known.out, types[i].in_line) != NULL &&
+            new_scan_host_keys(new, port, types[i].type, &scanned)) {
+            line = find_known_line(scanned.out, known.out);
+        }
+    }
+    return line;
 }
 
 /* A quick test, which fails for a hashed file. */

@@ -303,6 +303,8 @@ bool new_is_in_mail_policy(const struct wizard *wizard, const struct new_unit *u
 
 /* Returns whether the TCP port accepts a connection; sets errno if not. */
 bool new_can_connect(const char *address, int port, int timeout_s);
+/* Returns whether the TCP port's server begins with that text. */
+bool new_greets_with(const char *address, int port, const char *greeting);
 /* Asks for each unit's port, and for a page if one of them speaks HTTP. */
 bool new_prompt_probes(struct wizard *wizard);
 /* Completes the probes, once the floating address is known. */
@@ -613,6 +615,8 @@ struct new_output {
     char out[NEW_OUTPUT_SIZE];
     char last_error[512]; /* The last line of stderr. */
     bool is_cut_off;      /* ssh has lost its connection, or was killed. */
+    bool is_dropped;      /* ssh-keyscan says that sshd has closed the connection. */
+    bool is_locked_out;   /* sshd still drops each connection; see new_ssh_await_admission. */
     bool account_refused; /* The server has refused the login. */
     bool takes_password;  /* sshd has named that method in its refusal. */
     bool lacks_password;  /* sudo or sudo-rs has got none, or a wrong one. */
@@ -624,6 +628,11 @@ bool new_run_program(const char *const *argv, const char *input, struct new_outp
 char *new_read_password(struct wizard *wizard, const char *flag, const char *path);
 bool new_prepare_askpass(struct wizard *wizard);
 int new_ssh_get_port(const struct wizard *wizard);
+/* Call it after a connection has failed. Waits while sshd locks this machine out, and returns
+ * true if that has ended. If it lasts, `failure` gets `is_locked_out` and the reason. */
+bool new_ssh_await_admission(
+    const struct wizard *wizard, const struct new_server *server, int port,
+    struct new_output *failure);
 bool new_ssh_log_in(struct wizard *wizard, struct new_server *server);
 /* Logs in with the user and key of a configured node, and sets the server's `login` if that works.
  * If the server `is_known`, its host key must be that of the node. */
@@ -644,6 +653,8 @@ bool new_ssh_test_key(struct wizard *wizard, const struct new_server *server);
 
 /* ---- connect/new_host_key.c ---- */
 
+/* Runs ssh-keyscan for one type of key. sshd penalises each scan. */
+bool new_scan_host_keys(const char *address, int port, const char *type, struct new_output *lines);
 /* Also verifies the keys of the later servers that are new, so that one question covers all. */
 bool new_verify_host_key(struct wizard *wizard, struct new_server *server);
 /* Appends a line to the wizard's temporary known_hosts. */

@@ -83,6 +83,18 @@ bool new_can_connect(const char *address, int port, int timeout_s)
     return fd >= 0;
 }
 
+bool new_greets_with(const char *address, int port, const char *greeting)
+{
+    char line[NEW_WORD_SIZE] = "";
+    int fd = connect_to(address, port, LISTEN_S);
+
+    if (fd >= 0) {
+        recv(fd, line, sizeof line - 1, 0);
+        close(fd);
+    }
+    return strncmp(line, greeting, strlen(greeting)) == 0;
+}
+
 /* ---- The port ---- */
 
 /* The controller may have no route to the floating address, which clients use. */
@@ -242,10 +254,10 @@ static void read_line_there(
 }
 
 /* Sets the unit's `address`, and its `greeting` or `speaks_http`. Only a standard greeting is used,
- * because any other may differ between servers or versions. */
+ * because any other may differ between servers or versions. An sshd would penalise each reading. */
 static void find_protocol(struct wizard *wizard, struct new_unit *unit)
 {
-    static const char *const greetings[] = {"220", "* OK", "+OK", "SSH-", NULL};
+    static const char *const greetings[] = {"220", "* OK", "+OK", NULL};
     const struct new_server *server = new_find_instance(wizard, unit);
     char line[NEW_WORD_SIZE] = "";
 

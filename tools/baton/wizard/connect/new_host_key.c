@@ -15,6 +15,16 @@ static bool is_fingerprint_listed(const char *list, const char *fingerprint)
     return at != NULL && (at == list || at[-1] == ',') && (at[len] == '\0' || at[len] == ',');
 }
 
+bool new_scan_host_keys(const char *address, int port, const char *type, struct new_output *lines)
+{
+    char number[16];
+
+    snprintf(number, sizeof number, "%d", port);
+    return new_run_program(
+        (const char *[]){"ssh-keyscan", "-t", type, "-p", number, "--", address, NULL}, NULL,
+        lines);
+}
+
 /* Fetches the server's host key of this type, as a known_hosts line and as a fingerprint. */
 static bool scan_host_key(
     const struct wizard *wizard, const struct new_server *server, const char *type,
@@ -22,12 +32,13 @@ static bool scan_host_key(
 {
     struct new_output listed;
     const char *key;
-    char port[16];
+    int port = new_ssh_get_port(wizard);
+    bool ok = new_scan_host_keys(server->address, port, type, line);
 
-    snprintf(port, sizeof port, "%d", new_ssh_get_port(wizard));
-    if (!new_run_program(
-            (const char *[]){"ssh-keyscan", "-t", type, "-p", port, server->address, NULL}, NULL,
-            line)) {
+    if (!ok && line->is_dropped && new_ssh_await_admission(wizard, server, port, line)) {
+        ok = new_scan_host_keys(server->address, port, type, line);
+    }
+    if (!ok) {
         return false;
     }
     /* Keep only the first host key. Since OpenSSH 9.8, comment lines precede it. */
@@ -69,6 +80,9 @@ static bool fetch_host_key(
         new_show_progress(wizard, "%s: fetch the host key", server->host);
         is_found = scan_host_key(wizard, server, types[i], &line, fingerprint);
         new_end_progress(wizard);
+        if (line.is_locked_out) {
+            return new_fail(wizard, BATON_IO, "%s: %s", server->host, line.last_error);
+        }
         if (!is_found) {
             continue;
         }

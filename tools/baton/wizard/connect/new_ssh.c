@@ -25,6 +25,7 @@
 #define PASSWORD_TRIES 3
 #define SSH_FAILED     255 /* The exit code for an error of ssh itself. */
 #define ENGLISH_SUDO   "env LC_ALL=C sudo"
+#define PENALTY_MAX_S  40 /* With sshd's defaults, failed logins cause a lockout of about 20 s. */
 
 EMBED_TEXT(new_server_sh, BATON_NEW_SERVER_SH);
 EMBED_TEXT(new_cgroup_sh, BATON_CGROUP_SH);
@@ -61,6 +62,8 @@ static void save_last_error(char *text, struct new_output *output)
     last = strrchr(text, '\n');
     last = last != NULL ? last + 1 : text;
     methods = strstr(last, "Permission denied (");
+    output->is_dropped = strstr(last, "Connection closed by ") != NULL ||
+                         strstr(last, "Connection reset by ") != NULL;
     output->account_refused = methods != NULL;
     output->takes_password = methods != NULL && strstr(methods, "password") != NULL;
     output->lacks_password =
@@ -102,6 +105,7 @@ bool new_run_program(const char *const *argv, const char *input, struct new_outp
         close(fd[i]);
     }
     posix_spawn_file_actions_destroy(&actions);
+    output->is_locked_out = false;
     output->is_cut_off = !WIFEXITED(status) || WEXITSTATUS(status) == SSH_FAILED;
     return status == 0;
 }
@@ -115,6 +119,33 @@ int new_ssh_get_port(const struct wizard *wizard)
         return wizard->model->ssh.port;
     }
     return 22;
+}
+
+/* A dropped connection does not prolong the penalty. */
+bool new_ssh_await_admission(
+    const struct wizard *wizard, const struct new_server *server, int port,
+    struct new_output *failure)
+{
+    if (!new_greets_with(server->address, port, SSH_DROP_NOTICE)) {
+        return false;
+    }
+    new_end_progress(wizard);
+    fprintf(
+        wizard->out,
+        "sshd on %s locks the controller out, as after several failed logins "
+        "(PerSourcePenalties).\n"
+        "Waiting for up to %d s.\n",
+        server->host, PENALTY_MAX_S);
+    fflush(wizard->out);
+    for (int second = 0; second < PENALTY_MAX_S && !new_interrupted; second++) {
+        sleep(1);
+        if (!new_greets_with(server->address, port, SSH_DROP_NOTICE)) {
+            return true;
+        }
+    }
+    failure->is_locked_out = true;
+    text_copy(failure->last_error, sizeof failure->last_error, SSH_DROP_REASON);
+    return false;
 }
 
 char *new_read_password(struct wizard *wizard, const char *flag, const char *path)
@@ -187,7 +218,7 @@ static bool run_ssh(
             .port = new_ssh_get_port(wizard),
             .identity = key,
             .known_hosts = known_hosts}};
-    bool ok;
+    bool ok, may_be_dropped;
 
     if (server->login != NULL) {
         node.ssh = server->login->ssh;
@@ -202,6 +233,12 @@ static bool run_ssh(
         ssh_args_add(words, command);
     }
     ok = new_run_program((const char *const *)words->arg, input, output);
+    /* OpenSSH 10 prints nothing if sshd closes the connection before its greeting. */
+    may_be_dropped = output->is_cut_off && !output->account_refused && output->out[0] == '\0';
+    if (may_be_dropped && !new_interrupted &&
+        new_ssh_await_admission(wizard, server, node.ssh.port != 0 ? node.ssh.port : 22, output)) {
+        ok = new_run_program((const char *const *)words->arg, input, output);
+    }
     ssh_args_free(words);
     free(known_hosts);
     free(user);
@@ -375,6 +412,9 @@ bool new_ssh_log_in(struct wizard *wizard, struct new_server *server)
     bool root = strcmp(wizard->user, "root") == 0;
 
     if (!authenticate(wizard, server, &output)) {
+        if (output.is_locked_out) {
+            return new_fail(wizard, BATON_IO, "%s: %s", server->host, output.last_error);
+        }
         return new_fail(
             wizard, BATON_REFUSED, "%s can't log in to %s: %s\n%s", wizard->user, server->host,
             output.last_error,
