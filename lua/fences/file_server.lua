@@ -34,7 +34,7 @@ echo 'the file server has not run the script: does the login have a forced comma
 exit 1]]
 
 local ADDRESSES = script_file "file_server/addresses.ps1"
-local ROUTE = script_file "linux/mounts.sh" .. "\n" .. script_file "file_server/route.sh"
+local ROUTE = remote.LIMIT .. script_file "linux/mounts.sh" .. "\n" .. script_file "file_server/route.sh"
 
 local NODE_TIMEOUT = 15 -- seconds
 

@@ -20,17 +20,17 @@ local INSTALL_COMMANDS = { apt = "apt install %s", dnf = "dnf install %s", yum =
 ---@class NeededProgram
 ---@field name string  as programs.sh prints it
 ---@field sees string  what Baton can't see without it
----@field package table<string, string>  by package manager; "other" for the rest
+---@field packages table<string, string>  by package manager; "other" for the rest
 
 ---@type NeededProgram[]
 local NEEDED = {
     { name = "perl", sees = "a crash at once, or the files that a drill observes",
-        package = { dnf = "perl-interpreter", yum = "perl-interpreter", other = "perl" } },
-    { name = "find", sees = "local data, or files that differ", package = { other = "findutils" } },
-    { name = "setpriv", sees = "other users' files", package = { apk = "setpriv", other = "util-linux" } },
+        packages = { dnf = "perl-interpreter", yum = "perl-interpreter", other = "perl" } },
+    { name = "find", sees = "local data, or files that differ", packages = { other = "findutils" } },
+    { name = "setpriv", sees = "other users' files", packages = { apk = "setpriv", other = "util-linux" } },
     { name = "ss", sees = "listeners and sessions",
-        package = { dnf = "iproute", yum = "iproute", other = "iproute2" } },
-    { name = "bash", sees = "another server's service from there", package = { other = "bash" } },
+        packages = { dnf = "iproute", yum = "iproute", other = "iproute2" } },
+    { name = "bash", sees = "another server's service from there", packages = { other = "bash" } },
 }
 
 --- Returns the name of the node's package manager or time service, or "". Waits.
@@ -50,7 +50,7 @@ function programs.advise(node, names)
     local manager, packages = programs.find_tool(node, "packages"), {}
     for _, needed in ipairs(NEEDED) do
         if tables.contains(names, needed.name) then
-            table.insert(packages, needed.package[manager] or needed.package.other)
+            table.insert(packages, needed.packages[manager] or needed.packages.other)
         end
     end
     return { "on %s: " .. (INSTALL_COMMANDS[manager] or "install %s"), node.name, advice_text.join(packages, " ") }

@@ -24,7 +24,7 @@ is_on_storage() {
 # Only this error proves it. A dangling link is not missing, and "?" may stand for a control character.
 is_missing() {
     case $1 in *'?'*) return 1 ;; esac
-    case $(stat -- "$1" 2>&1 >/dev/null) in *': No such file or directory') return 0 ;; esac
+    case $(stat -- "$1" 2>&1 >/dev/null) in *': No such file or directory'*) return 0 ;; esac
     return 1
 }
 

@@ -5,12 +5,12 @@ fail() {
     printf '%s\n' "$*" >&2
     exit 1
 }
-resolve_mount "$1" || fail "$1 is not an NFS or SMB mount"
+resolve_mount "$1" 5 || fail "$1 is not an NFS or SMB mount, or hangs"
 mount="$mount_type $mount_options"
 case $mount, in
 *[,=]rdma,* | *=rdma6,*) fail "$1 is mounted over RDMA, which passes no firewall" ;;
 nfs*,addr=* | cifs*,addr=* | smb3*,addr=*) ;;
-*) fail "$1 is not an NFS or SMB mount" ;;
+*) fail "$1 is not an NFS or SMB mount, or hangs" ;;
 esac
 server=${mount##*,addr=}
 route=$(ip -o route get "${server%%,*}") || exit 1

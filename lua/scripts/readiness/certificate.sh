@@ -48,4 +48,5 @@ session=$(run_limited 8 bash -c '
     cat <&3' "$@" 2>/dev/null)
 dates=$(printf '%s\n' "$session" | openssl x509 -noout -dates 2>/dev/null) || exit 0
 date -u -d "$(printf '%s\n' "$dates" | sed -n 's/^notBefore=//p')" +%s
-date -u -d "$(printf '%s\n' "$dates" | sed -n 's/^notAfter=//p')" '+%s %F'
+# The end of the year 9999 means "never" (RFC 5280, 4.1.2.5). The date of uutils rejects that day.
+date -u -d "$(printf '%s\n' "$dates" | sed -n 's/Dec 31 \(.* 9999 \)/Jan 1 \1/; s/^notAfter=//p')" '+%s %F'

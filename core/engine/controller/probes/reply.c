@@ -202,6 +202,10 @@ static bool is_hung_check(const struct schedule_slot *slot, const struct world_r
     const struct controller *c = slot->controller;
     bool has_passed = (c->group->node[slot->node].status.unproven_probes >> slot->probe & 1) == 0;
 
+    if (c->group->rules.probe[slot->probe].needed) { /* Its failure counts without a first pass. */
+        has_passed = group_has_probe_passed(c->group, slot->probe);
+    }
+
     return result->terminated && has_passed &&
            policy_definition(c->policy)->probe[slot->probe].must_answer;
 }
