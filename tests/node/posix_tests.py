@@ -566,6 +566,10 @@ def test_tokens_are_refused_where_another_user_could_forge_them(shell):
             equal((answer.code, b'other users can change' in answer.err, os.listdir(directory)), (1, True, ['x']))
 
 
+if not shutil.which('perl'):  # these three test reaper.pl and events.pl
+    del test_a_start_loses_no_orphan_without_tags, test_events_name_only_what_has_gone
+    del test_a_wait_for_events_ends_with_its_time_an_empty_line_or_its_session
+
 assert os.getpid() == 1, 'run tests/node/posix'
 subprocess.run(['sh', '-ec', '''mount -t tmpfs -o mode=755 none /run; mount -t tmpfs none /dev/shm
     mkdir /run/dash /run/bash /run/busybox; ln -s /bin/dash /run/dash/sh; ln -s /bin/bash /run/bash/sh
