@@ -154,7 +154,7 @@ end
 --- Returns true if the node answers. Waits, but not for a silent node.
 ---@param node Node
 ---@return boolean
-function Proof.is_answering(_, node)
+function fence_proof.is_answering(node)
     -- Asking a dead node would delay the failover. A heartbeat finds it silent before its status check has failed.
     local may_answer = node.silent == false or (node.running ~= nil and not node.silent)
     return may_answer and is_reachable(node)
@@ -176,7 +176,7 @@ function Proof:accepts_off(node, began)
         resource.set_wait_reason "the fence says off, but may miss a migration"
         sleep(0.2)
     end
-    if self:get_reading(node) and self:is_answering(node) then
+    if self:get_reading(node) and fence_proof.is_answering(node) then
         self:set_reading(node, false)
     end
     return self:get_reading(node) == true

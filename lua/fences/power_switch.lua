@@ -2,6 +2,7 @@
 
 local boolean      = require "boolean"
 local fence_levels = require "fence_levels"
+local fence_proof  = require "fence_proof"
 local power_on     = require "power_on"
 local remote       = require "remote"
 local resource     = require "resource"
@@ -161,7 +162,7 @@ local function power_off(switch, proof, node, was_on, began)
         proof:accepts_off(node) -- It withdraws the reading if the node answers again.
     end
     if is_off and confirm_off(switch, proof:get_reading(node), was_on, reply) then
-        if was_on == false and proof:is_answering(node) then
+        if was_on == false and fence_proof.is_answering(node) then
             return false, "not proven off: the server answers after the power-off"
         end
         return true, detail

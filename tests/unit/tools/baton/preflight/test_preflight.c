@@ -106,7 +106,7 @@ TEST(all_checks_pass)
     cli_run(cli_add_config("preflight mail"));
     cli_expect_exit(0);
     cli_expect(
-        "mail  24 of 24 passed, 1 not checked\n\ngroup  server01  server02  \n"
+        "mail  25 of 25 passed, 1 not checked\n\ngroup  server01  server02  \n"
         " ok                        there are two servers or more: 2 servers: server01, server02\n"
         " ok                        the clients' address is not a server's own address: "
         "10.9.0.100, and 2 server addresses\n"
@@ -120,6 +120,7 @@ TEST(all_checks_pass)
         " ok                        all is well: it is\n"
         "         ok        ok      it is reached, by this policy's own word: it is\n"
         "         ok        ok      clock: it is\n"
+        " ok                        programs: it is\n"
         "         ok        ok      share: it is\n"
         " ok                        share-same: it is\n"
         "         ok        ok      probes: it is\n"
@@ -138,7 +139,7 @@ TEST(failed_and_unknown_checks_have_advice)
     cli_write_file("share/blind-whole", "");
     cli_run(cli_add_config("preflight mail"));
     cli_expect_exit(1);
-    cli_expect("mail  22 of 24 passed, 1 failed, 1 unknown, 1 not checked\n");
+    cli_expect("mail  23 of 25 passed, 1 failed, 1 unknown, 1 not checked\n");
     cli_expect("         ok        NO      the thing is there\n"
                "                           server02: it says \"no\" & <no>\n"
                "                           do this: put it there\n"
@@ -153,7 +154,7 @@ TEST(skipped_check_has_not_passed)
     cli_write_file("share/skip-whole", "");
     cli_run(cli_add_config("preflight mail"));
     cli_expect_exit(0);
-    cli_expect("mail  23 of 23 passed, 2 not checked\n");
+    cli_expect("mail  24 of 24 passed, 2 not checked\n");
     cli_expect("  -                        all is well\n"
                "                           not checked: there is nothing to go by\n");
 }
@@ -175,8 +176,8 @@ TEST(a_terminal_gets_signs_and_progress)
     cli_write_file("share/no-whole", "");
     cli_run_on_tty(120, cli_add_config("preflight mail"));
     cli_expect_exit(1);
-    cli_expect("\r\033[K\033[33m▸\033[0m 1 of 25  ");
-    cli_expect("\r\033[K\033[33m▸\033[0m 25 of 25  ");
+    cli_expect("\r\033[K\033[33m▸\033[0m 1 of 26  ");
+    cli_expect("\r\033[K\033[33m▸\033[0m 26 of 26  ");
     cli_expect("\033[32m ✓ \033[0m");
     cli_expect("\033[31m ✗ \033[0m");
 }
@@ -297,7 +298,7 @@ TEST(json_has_stable_keys)
     ck_assert(json_is_false(json_object_get(check, "ok")));
     ck_assert(json_is_string(json_object_get(check, "at")));
     checks = json_object_get(check, "checks");
-    ck_assert_int_eq(json_array_size(checks), 25);
+    ck_assert_int_eq(json_array_size(checks), 26);
     check = json_array_get(checks, 12);
     ck_assert_str_eq(json_string_value(json_object_get(check, "name")), "own");
     ck_assert_str_eq(json_string_value(json_object_get(check, "title")), "the thing is there");
