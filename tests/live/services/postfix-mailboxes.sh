@@ -16,6 +16,13 @@ else
     imap=$'dovecot_config_version = 2.4.0\ndovecot_storage_version = 2.4.0\nssl = no\nprotocols = imap' location='mail_path = '
 fi
 
+virtual=(virtual_mailbox_domains=baton.test virtual_transport=lmtp:unix:private/dovecot-lmtp)
+system=(mydestination=people.test mailbox_transport=lmtp:unix:private/dovecot-lmtp)
+
+# The system's only user is anna.
+echo "anna:x:1000:1000::$work/anna:/bin/sh" >"$work/passwd"
+script=${script//\/etc\/passwd/$work/passwd}
+
 expect() { # VERDICTS SHARE DOVECOT_CONF [LINE_OF_MAIN_CF…]
     local output
     printf '%s\n' myhostname=mx.baton.test mail_spool_directory=/var/mail "${@:4}" >"$work/main.cf"
@@ -27,9 +34,13 @@ expect() { # VERDICTS SHARE DOVECOT_CONF [LINE_OF_MAIN_CF…]
         passed=$((passed + 1))
     else
         failed=$((failed + 1))
-        echo "line ${BASH_LINENO[0]}: \"$output\" instead of \"$1\""
+        echo "line ${BASH_LINENO[-2]}: \"$output\" instead of \"$1\""
     fi
 }
+
+expect_virtual() { expect "$1" /srv/mail "$2" "${virtual[@]}"; } # VERDICTS DOVECOT_CONF
+expect_mixed() { expect "$1" /srv/mail "$2" "${virtual[@]}" "${system[@]}"; }
+section() { printf '\n%s {\n' "$1" && printf '%s\n' "${@:2}" '}'; } # NAME LINE…
 
 expect 'shared shared' /srv/mail "$imap"$'\n'"$location/srv/mail/boxes" mail_spool_directory=/srv/mail/boxes/
 expect 'local shared' /srv/mail "$imap"$'\n'"$location/srv/mail/boxes"
@@ -42,10 +53,8 @@ if [[ $location == mail_path* ]]; then
     stock=$imap$'\nmail_home = /home/%{user | username}\nmail_path = %{home}/mail\nmail_inbox_path = /var/mail/%{user}\n'
     maildir=$stock$'mail_path = ~/Maildir\nmail_inbox_path =\n'
     home='/srv/mail/%{user | domain}/%{user | username}'
-    virtual=(virtual_mailbox_domains=baton.test virtual_transport=lmtp:unix:private/dovecot-lmtp)
     static=$'userdb static {\nfields {\n%s\n}\n}'
     printf -v file 'userdb passwd-file {\npasswd_file_path = %s\n}' "$work/users"
-    expect_virtual() { expect "$1" /srv/mail "$2" "${virtual[@]}"; } # VERDICTS DOVECOT_CONF
 
     expect_virtual 'local local' "$stock"
     expect_virtual 'shared local' "${stock}mail_path = $home"
@@ -61,6 +70,84 @@ if [[ $location == mail_path* ]]; then
     echo 'ben:x:1:1::' >>"$work/users"
     expect_virtual 'shared local' "$maildir$file"
     expect_virtual unknown "$maildir"$'userdb passwd {\n}'
+
+    # The tutorial
+    passwd=$(section 'passdb pam' && section 'userdb passwd')
+    expect 'shared shared' /srv/mail "$stock$passwd$(section 'namespace inbox' 'inbox = yes')
+mail_path = /srv/mail/boxes/%{user}
+mail_inbox_path = /srv/mail/boxes/%{user}" mydestination=baton.test mail_spool_directory=/srv/mail/boxes/
+
+    # Each userdb counts. An account without a mailbox may be an administrator's.
+    fields() { section "userdb $1" "$(section fields "${@:2}")"; } # DRIVER FIELD…
+    echo 'ben:x:1:1::/srv/mail/ben' >"$work/users"
+    expect_mixed unknown "$maildir$passwd$(fields static "home = $home")"
+    mkdir -p "$work/anna/Maildir"
+    expect_virtual shared "$maildir$passwd$(fields static "home = $home")"
+    expect_virtual shared "$stock$passwd$(fields static "mail_path = $home" 'mail_inbox_path = .')"
+    expect_mixed 'shared local' "$maildir$passwd$(fields static "home = $home")"
+    expect_mixed 'shared local' "$maildir$passwd"$'\n'"$file"
+    expect_mixed 'shared local' "$maildir$passwd$(fields static "mail_path = $home")"
+    expect_mixed shared "$maildir$(fields static "home = $home")$passwd"
+    merging=$(section 'userdb passwd' 'result_success = continue-ok')
+    expect_mixed unknown "$maildir$merging$(fields static "home = $home")"
+    echo 'ben:x:1:1::/var/vmail/ben' >"$work/users"
+    expect_virtual 'local shared' "$maildir$file$(fields static "home = $home")"
+
+    # Users' files
+    echo 'ben:x:1:1::/srv/mail/ben' >"$work/users"
+    expect_virtual local "$maildir${file/userdb/passdb}$(fields static 'uid = 1')"$'\nmail_home = /var/vmail/%{user}'
+    expect_virtual shared "$maildir${file%\}}$(section fields 'home:default = /var/vmail/%{user}')"$'\n}'
+    expect_virtual shared "${maildir}passwd_file_path = $work/users$(section 'userdb ours' 'driver = passwd-file')"
+    echo 'v:x:1:1::/srv/mail/v::userdb_mail_path=/var/vmail/v' >>"$work/users"
+    expect_virtual 'shared local' "$maildir$file"
+    echo 'ben:x:1:1::' >"$work/users"
+    expect_virtual shared "$maildir${file%\}}$(section fields "home:default = $home")"$'\n}'
+    : >"$work/users"
+    expect_virtual unknown "$maildir$file"
+
+    # Namespaces and alternative storage
+    shared=$maildir$(fields static "mail_path = $home")
+    expect_virtual local "$shared$(section 'namespace inbox' 'inbox = yes' 'mail_path = /var/vmail/%{user}')"
+    expect_virtual local "$shared$(section 'namespace main' 'inbox = yes' 'mail_path = /var/vmail/%{user}')"
+    two=$shared$(section 'namespace inbox' 'inbox = yes')
+    expect_virtual 'shared local' "$two$(section 'namespace old' 'prefix = Old.' 'mail_path = /var/vmail/%{user}')"
+    expect_virtual shared "$two$(section 'namespace all' 'mail_driver = virtual' 'mail_path = /etc/dovecot/virtual')"
+    expect_virtual shared "$two$(section 'namespace others' 'type = shared' 'mail_path = %{owner_home}/Maildir')"
+    expect_virtual 'shared local' "$shared"$'\nmail_driver = sdbox\nmail_alt_path = /var/vmail/%{user}'
+
+    # Only the database knows what it returns.
+    expect_virtual unknown "$maildir$(section 'userdb sql' 'query = SELECT * FROM users')"
+    expect_virtual unknown "$maildir$(section 'userdb sql' 'query = SELECT dir AS mail_path FROM users')"
+    expect_virtual unknown "$maildir$(section 'passdb sql' 'query = SELECT dir AS userdb_home FROM users' &&
+        section 'userdb prefetch')"
+    expect_virtual shared "${maildir}mail_path = $home$(section 'userdb sql' 'query = SELECT home FROM users')"
+    expect_virtual shared "${maildir}mail_path = /var/vmail/%{user}$(fields static "mail_path:default = $home")"
+    expect unknown /srv/mail "$maildir$(section 'userdb sql' 'query = SELECT home FROM users')" \
+        mydestination=baton.test mail_spool_directory=/srv/mail/boxes/
+else
+    maildir=$imap$'\nmail_location = maildir:~/Maildir'
+    userdb() { section userdb "driver = $1" "${@:2}"; } # DRIVER LINE…
+    static=$(userdb static 'args = uid=1 home=/srv/mail/%u')
+    file=$(userdb passwd-file "args = username_format=%u $work/users")
+    sql=$(userdb sql "args = $work/sql.conf")
+
+    expect_mixed unknown "$maildir$(userdb passwd)$static"
+    mkdir -p "$work/anna/Maildir"
+    expect_virtual shared "$maildir$(userdb passwd)$static"
+    expect_mixed 'shared local' "$maildir$(userdb passwd)$static"
+    expect_mixed local "$maildir$(userdb passwd)"
+    expect_mixed shared "$maildir$(userdb passwd 'override_fields = home=/srv/mail/%u')"
+    echo 'ben:x:1:1::/srv/mail/ben' >"$work/users"
+    expect_virtual shared "$maildir$(userdb passwd-file "args = $work/users" 'default_fields = home=/var/vmail/%u')"
+    echo 'v:x:1:1::/srv/mail/v::userdb_mail=maildir:/var/vmail/v' >>"$work/users"
+    expect_virtual 'shared local' "$maildir$file"
+    expect_virtual 'local shared' "$imap$static"$'\nmail_location = sdbox:~/box:INDEX=/var/index:ALT=/var/alt/%u'
+    two=$maildir$static$(section 'namespace inbox' 'inbox = yes')
+    expect_virtual 'local shared' "$two$(section 'namespace old' 'location = maildir:/var/vmail/%u')"
+    expect_virtual shared "$two$(section 'namespace all' 'location = virtual:/etc/dovecot/virtual')"
+    echo 'user_query = SELECT home FROM users' >"$work/sql.conf"
+    expect_virtual unknown "$maildir$sql"$'\nmail_home = /home/%u'
+    expect_virtual shared "$imap$sql"$'\nmail_location = maildir:/srv/mail/%u'
 fi
 
 # Relays
