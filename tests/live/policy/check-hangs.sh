@@ -20,3 +20,15 @@ require "the check passes" wait_for 60 check_is ok
 lab_on server01 touch /run/hangs
 check "when it hangs again, server02 takes over" wait_for 90 lab_is_active server02
 check "... and the log names the timeout" eval 'lab_log | grep "check ok → fail: timed out after 3 s"'
+
+lab_stop_batond
+require "the servers have a required unit" lab_each lab_on sh -ec 'touch /run/hangs; rm -f /run/runs
+    printf "[Service]\nExecStart=sleep infinity\n" >/etc/systemd/system/needed.service; systemctl start needed'
+lab_configure_elements "${LAB_QUICK[@]}" check_timeout=3 <<END
+<require unit="needed.service" check="if test -e /run/hangs; then echo | tee -a /run/runs; sleep 600; fi"/>
+<resources>$(lab_address_xml "${LAB_SERVERS[@]}")<unit name="records.service" port="7000"/></resources>
+END
+require "batond starts with a requirement whose check hangs" lab_start_batond
+require "that check runs again and again" wait_for 90 has_run 5
+check "... and has no result either" lab_status \
+    'any(.nodes[0].probes[]; .name == "unit_needed_check" and .status == "unknown")'

@@ -200,12 +200,15 @@ static bool read_mount(
 static bool is_hung_check(const struct schedule_slot *slot, const struct world_result *result)
 {
     const struct controller *c = slot->controller;
-    bool has_passed = (c->group->node[slot->node].status.unproven_probes >> slot->probe & 1) == 0;
+    const struct group *g = c->group;
+    bool has_passed = group_has_probe_passed(g, slot->probe);
 
-    if (c->group->rules.probe[slot->probe].needed) { /* Its failure counts without a first pass. */
-        has_passed = group_has_probe_passed(c->group, slot->probe);
+    /* Only the first pass of a resource's probe outlasts a restart. */
+    for (int i = 0; i < g->rules.n_resources; i++) {
+        if ((g->rules.resource[i].probes >> slot->probe & 1) != 0) {
+            has_passed = (g->node[slot->node].status.unproven_probes >> slot->probe & 1) == 0;
+        }
     }
-
     return result->terminated && has_passed &&
            policy_definition(c->policy)->probe[slot->probe].must_answer;
 }
