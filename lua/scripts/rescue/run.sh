@@ -34,9 +34,11 @@ check_address() {
         # The ping makes the kernel ask for the neighbour again. A machine that ignores pings still answers that.
         ip neigh flush to "${1%/*}" dev "$2" >/dev/null 2>&1
         ping -c 1 -w 2 "${1%/*}" >/dev/null 2>&1
-        case $?:$(ip neigh show to "${1%/*}" dev "$2") in
+        case $?:$(ip neigh show to "${1%/*}" dev "$2"; ip route get "${1%/*}" 2>&1; ip -o link show dev "$2") in
         0:* | *REACHABLE*) fail "${1%/*} still answers. $advice" ;;
-        1:*) ;;
+        *NO-CARRIER*) fail "can't check whether ${1%/*} answers: $2 has no link" ;;
+        1:*INCOMPLETE* | 1:*FAILED*) ;;
+        1:*" via "* | 1:*NOARP*) ;; # It is no neighbour, so only the ping can tell.
         *) fail "can't check whether ${1%/*} answers: is $2 up, and is perl or ping installed?" ;;
         esac
     fi
