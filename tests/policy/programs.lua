@@ -10,7 +10,7 @@ local function run_check(answer, options)
     local host = minihost.new { answer = function(request)
         return request.command[#request.command] == "packages" and { out = "dnf\n" } or answer
     end }
-    local nodes = { host.node "server01", host.node "server02" }
+    local first, second = host.node "server01", host.node "server02"
     host.require("setting_values").values.accepted = options.accepted
     local store = { seen = { untraceable = options.untraceable } }
     function store.update(_, fields) store.seen = fields end
@@ -18,7 +18,7 @@ local function run_check(answer, options)
     local run = host.require("programs").make_check(list).run
     if options.falls_silent then
         run()
-        nodes[1].silent, nodes[2].silent = true, true
+        first.silent, second.silent = true, true
     end
     local passed, detail, advice = run()
     return passed, detail, advice and host.require("advice_text").format(advice), store.seen

@@ -6,7 +6,7 @@ TEST(lists_have_the_order_of_the_table)
 {
     ck_assert_str_eq(
         known_ports_list("probed"), " 25 143 587 110 80 443 8080 8443 3306 5432 6379 53 389 636 "
-                                    "1883 8883 3128 2049 445 21 22 ");
+                                    "1883 8883 3128 2049 445 21 ");
     ck_assert_str_eq(known_ports_list("smtp"), " 25 587 465 ");
     ck_assert_str_eq(known_ports_list("service:dovecot"), " 143 110 993 995 4190 ");
     ck_assert_str_eq(known_ports_list("service:smtp"), "");
