@@ -53,7 +53,8 @@ lab_baton resume >/dev/null
 check "Baton stops that instance" wait_for 60 not runs_on server01
 lab_on_share rm down
 check "Redis starts with its data" wait_for 90 has_data
-check "the hidden files are named" wait_for 60 lab_log_has "below the mount point on server01: .*$DATA/appendonlydir"
+check "the hidden files are named" wait_for 60 lab_log_has "below the mount point on server01: $DATA/"
+check "... as far as others could list them" not lab_log_has appendonlydir
 check "... and are a problem" wait_for 60 has_problem "below the mount point $DATA"
 check "... with advice" eval 'lab_baton preflight | tr -s " \n" " " | grep "mount --bind /var/lib/ /run.* /run/redis"'
 on server01 'unshare --mount sh -c "mount --bind /var/lib/ /run && rm -r /run/redis/*"'
