@@ -82,12 +82,6 @@ static bool is_answering_clients(const struct promise *p, int node)
            promise_has_answer_probe(p) && has_witness(p, node);
 }
 
-/* True if Baton can't log in any more, and last saw a resource down or starting. */
-static bool is_lost_while_incomplete(const struct promise_node *n)
-{
-    return !n->reachable.holds && n->was_incomplete;
-}
-
 /* True if the controller has lost the node for so long that it can't tell that from a failure. */
 static bool is_cut_off(const struct promise *p, const struct promise_step *step)
 {
@@ -101,7 +95,7 @@ static bool is_cut_off(const struct promise *p, const struct promise_step *step)
         (!has_probe(p, GROUP_ROLE_NONE, true) || sim_is_service_full(p->sim, step->node))) {
         return true;
     }
-    if (step->kind == GROUP_STEP_FENCE && is_lost_while_incomplete(n)) {
+    if (step->kind == GROUP_STEP_FENCE && !n->reachable.holds && n->was_incomplete) {
         return true;
     }
     if (p->policy.rules.n_fences == 0 ||
@@ -189,12 +183,22 @@ void no_harm_update(struct promise *p)
     }
 }
 
+/* The price "cut off": a login that fails while a resource is down or starting triggers the fence.
+ * check_reason() judges that fence, and counts its seconds. */
+static bool has_login_failed_in_start(const struct promise *p, const struct promise_node *n)
+{
+    bool has_just_failed =
+        !n->reachable.holds && has_occurred(n->reachable, p->sim->now_ms - STALE_MS);
+
+    return p->policy.rules.n_fences > 0 && n->was_incomplete && has_just_failed && !n->silent.holds;
+}
+
 /* 1. A probe is a cause only after `fall` failures in a row, or after its response timeout. */
 static void check_patience(struct promise *p, const struct promise_move *move)
 {
     const struct promise_node *n = &p->node[move->from];
 
-    if (n->last_failed != 0 && !p->policy.has_own_health && !is_lost_while_incomplete(n) &&
+    if (n->last_failed != 0 && !p->policy.has_own_health && !has_login_failed_in_start(p, n) &&
         has_lasted(p, p->running, p->notice_ms) &&
         !has_occurred(n->condemned, p->sim->now_ms - STALE_MS)) {
         promise_break(
