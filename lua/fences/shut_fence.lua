@@ -71,7 +71,8 @@ end
 ---@param record ShutRecord
 ---@return string?
 function ShutFences:find_obstacle(node, record)
-    local has_rebooted = record.was_open and self.list.host.get_boot(node) ~= record.boot and node.running == false
+    local boot = self.list.host.get_boot(node)
+    local has_rebooted = record.was_open and boot ~= nil and boot ~= record.boot and node.running == false
     if not (has_rebooted or record.is_confirmed) then
         return "the server may still have the address and the service"
     elseif self.switches[record.fence].stays_off then
