@@ -111,7 +111,7 @@ end
 ---@param target AgentTarget
 ---@param power_on? boolean  the fence's attribute, which vouches for an agent without metadata
 ---@return "power"|"traffic"|"unknown"
-local function get_action(target, power_on)
+local function get_cut(target, power_on)
     if target.mark == "traffic" or (target.kind and target.kind.cuts_traffic) then
         return "traffic"
     elseif target.mark == "unknown" and not (target.kind or power_on) then
@@ -120,14 +120,14 @@ local function get_action(target, power_on)
     return "power" -- Without a mark the agent has not answered, and so has not fenced.
 end
 
---- Tells the switch what the agents are, by their names and then by what fence/agent.sh reads from their metadata.
+--- Sets the switch's `view`, `cuts_traffic` and `get_cut`, from the agents' names and later from their metadata.
 ---@param switch PowerSwitch
 ---@param targets table<Node, AgentTarget>
 ---@param options table  the fence's attributes
 ---@param get_proof fun(): FenceProof
 local function identify_agents(switch, targets, options, get_proof)
     local function follows(target)
-        if get_action(target) == "traffic" then
+        if get_cut(target) == "traffic" then
             return false
         elseif options.follows_machine ~= nil then
             return options.follows_machine
@@ -156,7 +156,7 @@ local function identify_agents(switch, targets, options, get_proof)
         end
     end
     if not is_known_to_reset then
-        function switch.get_action(node) return get_action(targets[node], options.power_on) end
+        function switch.get_cut(node) return get_cut(targets[node], options.power_on) end
     end
 end
 

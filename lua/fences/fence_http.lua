@@ -77,7 +77,7 @@ end
 -- Returns true if the body has the word "migrated", other than as a key of JSON.
 ---@param body string
 ---@return boolean
-local function says_migrated(body)
+local function mentions_migration(body)
     return has_words(body:lower():gsub('"migrated"%s*:', ""), "migrated")
 end
 
@@ -88,7 +88,7 @@ local function parse_status(result, match)
         return nil, result.detail
     elseif not result.out:find "%S" then
         return nil, ("the answer with HTTP status %d is empty"):format(result.code)
-    elseif has_words(result.out, match) and says_migrated(result.out) then
+    elseif has_words(result.out, match) and mentions_migration(result.out) then
         return nil, "the machine was migrated, and may run on another host"
     elseif has_words(result.out, match) then
         return false, "the API reports the node as off"

@@ -162,7 +162,7 @@ end
 
 --- Returns how long a status that may miss a migration waits for the node to answer again.
 ---@return number seconds
-function Proof:get_patience()
+function Proof:get_migration_wait()
     return math.min(MIGRATION, self:get_deadline() / 2)
 end
 
@@ -171,7 +171,7 @@ end
 ---@param began? number  when the fence began its work (default: now)
 ---@return boolean
 function Proof:accepts_off(node, began)
-    local ends = (began or now()) + self:get_patience()
+    local ends = (began or now()) + self:get_migration_wait()
     while self:get_reading(node) and not self:follows(node) and node.silent ~= false and now() < ends do
         resource.set_wait_reason "the fence says off, but may miss a migration"
         sleep(0.2)

@@ -39,9 +39,9 @@ local QUERIES = { anywhere = "power", host = "host", unknown = "old_host" }
 ---@field switch_off fun(node: Node, seconds: number): PowerOffReply?, string?  nil and why if it has failed
 ---@field switch_on? fun(node: Node, seconds: number): boolean?, string?
 ---@field view FenceView
----@field get_action? fun(node: Node): "power"|"traffic"|"unknown"  what the switch cuts. Absent: always the power
----@field reopen? fun(node: Node, seconds: number): boolean?, string?  with `get_action`: switch_on, whatever it cuts
----@field cuts_traffic? boolean  the configuration already shows that
+---@field get_cut? fun(node: Node): "power"|"traffic"|"unknown"  what the switch cuts. Absent: always the power
+---@field reopen? fun(node: Node, seconds: number): boolean?, string?  with `get_cut`: switch_on, whatever it cuts
+---@field cuts_traffic? boolean  the agent's name or parameters show that it cuts only the traffic
 ---@field on_result? fun(node: Node, result: Result)  sees each answer of the switch's program
 ---@field key? string  identifies the switch in ShutFences
 ---@field stays_off? boolean  the fence has power-on="false"
@@ -181,7 +181,7 @@ end
 ---@param was_on? boolean
 ---@return boolean
 local function needs_reset(switch, node, was_on)
-    local cut = switch.get_action and switch.get_action(node)
+    local cut = switch.get_cut and switch.get_cut(node)
     local would_switch_on = was_on ~= false and not switch.stays_off
     return cut == "traffic" or (cut == "unknown" and would_switch_on)
 end
@@ -199,7 +199,7 @@ function power_switch.make_level(switch, restorer, shut_fences)
         end
         local began = now()
         local was_on = call_switch(switch, "is_on", node, get_status_timeout(switch))
-        local resets = not switch.get_action or switch.get_action(node) == "power"
+        local resets = not switch.get_cut or switch.get_cut(node) == "power"
         if restorer and was_on and resets then -- Only if it was on: an administrator may have turned it off.
             restorer:schedule(node, switch)
         end
@@ -248,7 +248,7 @@ function power_switch.make_fence(element, list, switch)
     else
         restorer = power_on.enable(list, switch)
     end
-    local shut_fences = switch.get_action and shut_fence.enable(list, switch)
+    local shut_fences = switch.get_cut and shut_fence.enable(list, switch)
     local fence = { power_switch.make_level(switch, restorer, shut_fences), checks = {},
         leaves_running = switch.cuts_traffic }
     if shut_fences then

@@ -28,7 +28,7 @@ local function run_before_status(a, node)
     if not (proof:get_reading(node) and proof:query(node)) then
         return a.run(node)
     end
-    local has_returned, value, why = pcall(deadline, proof:get_patience(), a.run, node)
+    local has_returned, value, why = pcall(deadline, proof:get_migration_wait(), a.run, node)
     if not has_returned then
         value, why = false, tostring(value)
     end

@@ -173,7 +173,7 @@ enum sim_fault_kind {
     SIM_BLIND_FENCE,     /* the fence's status says "off" for every node */
     SIM_MISDIRECT_FENCE, /* a node's fence controls another machine, which is off after `ms` */
     SIM_DELAY_FENCE,     /* the answer of the fence's status about a node arrives `ms` late */
-    SIM_MIGRATE,         /* a virtual machine pauses for `ms`, and goes on on another host */
+    SIM_MIGRATE,         /* a virtual machine pauses for `ms`, and resumes on another host */
     SIM_FENCE_WORKS,
     SIM_LOCAL_DATA, /* the service keeps its data in a file on the server that runs it */
     SIM_SHARED_DATA,
@@ -435,7 +435,9 @@ struct sim_node {
         int64_t other_off_ms; /* from when the machine that the fence then controls is off */
         int64_t delay_ms;
         bool has_migrated;
-        bool is_at_old_host; /* the fence that was asked last, and would switch the node off */
+        /* The last status request went to the host that the machine has left by a migration.
+         * A power-off on that host fails. */
+        bool is_at_old_host;
     } fence;
     int64_t resumes_ms; /* when the pause of a migration ends; 0: there is none */
     struct sim_watcher watcher;

@@ -31,8 +31,8 @@ run_in_unit() {
         --setenv=HOME="${HOME:-/root}" --setenv=BATON_COMMAND="$line" --unit "$@" /bin/sh -c 'eval "$$BATON_COMMAND"'
 }
 
-# True from the start of the resource's unit until it has stopped or failed. The link only saves the question: it is no
-# interface of systemd, so its absence says nothing.
+# True from the start of the resource's unit until it has stopped or failed. The link only saves a call of
+# systemctl: it is no API of systemd, so its absence proves nothing.
 has_unit() {
     $systemd || return 1
     [ ! -h "/run/systemd/units/invocation:$unit" ] || return 0

@@ -25,7 +25,7 @@ run_ipmitool() { # OPTION…
 
 # ipmitool chooses between the cipher suites 17 and 3 by a request that older BMCs never answer, and waits for all its
 # retries. So the suite is named. The first attempts are short, because a server without power has no BMC either, and
-# the next fence waits. Only a BMC that has answered gets a patient one.
+# the next fence waits. Only a BMC that has answered gets a long attempt.
 run_ipmitool -C 17 -N 2 -R 1 "$@"
 [ $outcome != unanswered ] || run_ipmitool -C 17 -N 1 -R 1 "$@"
 case $outcome in

@@ -195,8 +195,8 @@ static bool read_mount(
     return true;
 }
 
-/* Returns true if the node has terminated a resource's check that used to pass. A node that is
- * silent says nothing about its service, and nor does a check that has always been too slow. */
+/* Returns true if a `check` that has passed before was killed on the node at its timeout. A silent
+ * node, or a check that has never passed, gives no result. */
 static bool is_hung_check(const struct schedule_slot *slot, const struct world_result *result)
 {
     const struct controller *c = slot->controller;
