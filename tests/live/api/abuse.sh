@@ -15,19 +15,19 @@ peak_mib() { awk '/^VmHWM/ { print int($2 / 1024) }' "/proc/$LAB_BATOND/status";
 
 lab_exec controller "${curl[@]}" --max-time 300 -D "$LAB_DIR/headers" "$api/events" >"$LAB_DIR/events" &
 subscriber=$!
-require "an event stream begins" wait_for 30 grep "200 OK" "$LAB_DIR/headers"
+require "an event stream begins" wait_for grep "200 OK" "$LAB_DIR/headers"
 
 before=$(peak_mib)
 lab_exec controller /usr/bin/python3 "$LAB_ROOT/tests/live/api/abuse.py" "$dir/control.sock" >"$LAB_DIR/abuse" &
 abuser=$!
 for attack in {tls,unix}\ {chunk,pipeline,headers} "tls drip" "tcp handshake"; do
-    check "the connection is closed: $attack" wait_for 30 grep -qx "$attack closed" "$LAB_DIR/abuse"
+    check "the connection is closed: $attack" wait_for grep -qx "$attack closed" "$LAB_DIR/abuse"
 done
 
 lab_kill_service server01
-check "server02 takes over" wait_for 60 lab_all_well server02
+check "server02 takes over" wait_for lab_all_well server02
 check "the baton command moves the service back" lab_baton failback "$LAB_GROUP" --wait --reason during-the-abuse
-check "the event stream reports that move" wait_for 30 grep -q during-the-abuse "$LAB_DIR/events"
+check "the event stream reports that move" wait_for grep -q during-the-abuse "$LAB_DIR/events"
 check "a new client with a token is served" lab_on controller "${curl[@]}" --max-time 60 "$api/whoami"
 
 # The stalled TLS handshakes take about 30 MiB.

@@ -30,7 +30,7 @@ fresh_nodes
 sed -i "s,<hooks ,<api address=\"127.0.0.1\" port=\"$port\" client-ca=\"$work/ca.pem\">\n    <client name=\"alice\" role=\"operator\"/><client name=\"late\" role=\"operator\"/></api>\n  &," \
     "$work/baton.xml"
 start_daemon batond.log
-wait_for 20 owner_is server01 || fail "server01 is not adopted"
+wait_for owner_is server01 || fail "server01 is not adopted"
 BATON_SOCKET=$work/control.sock timeout -k 5 240 node "$here/../api/ask.mjs" "$port" "$work" \
     "$build/tools/baton/baton"
 rc=$?
@@ -46,7 +46,7 @@ pause() {
 answers=$(pause)
 stop_daemon
 start_daemon batond.log
-wait_for 20 [ -S "$work/control.sock" ] && wait_for 20 run_baton status >/dev/null
+wait_for [ -S "$work/control.sock" ] && wait_for run_baton status >/dev/null
 answers="$answers $(pause)"
 [ "$answers" = "200 409" ] || fail "before and after a restart: $answers"
 [ $rc -eq 0 ] || tail -n 20 "$work/batond.log"

@@ -10,7 +10,7 @@ use_own_commands
 lab_guard "${LAB_QUICK[@]}"
 
 lab_stop_batond && lab_configure_groups <<<"$with_unit" && lab_start_batond || lab_broken "can't restart batond"
-wait_for 60 lab_is_in_state server02 Standby || lab_broken "server02 is no standby after the restart"
+wait_for lab_is_in_state server02 Standby || lab_broken "server02 is no standby after the restart"
 require "the service moves" lab_baton failover --wait
 check "server02 runs the unit" lab_on server02 systemctl is-active records
-check "the client is served" wait_for 60 lab_served
+check "the client is served" wait_for lab_served

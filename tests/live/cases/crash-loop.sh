@@ -14,4 +14,4 @@ LAB_INTERFACE='' lab_guard "${LAB_QUICK[@]}"
 
 lab_on server01 rm /opt/record-server
 lab_kill_service server01
-check "server02 takes over" wait_for 45 lab_is_active server02
+check "server02 takes over" wait_for lab_is_active server02

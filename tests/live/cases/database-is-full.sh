@@ -22,7 +22,7 @@ messages_listen
 lab_configure "check=$QUERY"
 sed -i "s,<group ,<notify mail='ops@example.com' server='$MAIL_SERVER'/>&," "$LAB_DIR/controller/baton.xml"
 require "batond starts" lab_start_batond
-require "server01 serves" settles_on server01 90
+require "server01 serves" settles_on server01
 lab_stop_client
 
 has_mail() { grep -sEz -- "$1" "$MAILBOX"/mail.* >/dev/null; }
@@ -36,11 +36,11 @@ done
 wait
 END
 on server01 'systemd-run --quiet --unit crowd sh /run/crowd'
-check "the status says that the service is full" wait_for 30 is_full
-check "... also without the check" wait_for 30 lab_status 'any(.nodes[0].probes[]; .name != "check" and .warning)'
-check "a message says so" wait_for 120 has_mail 'is[[:space:]]+full'
+check "the status says that the service is full" wait_for is_full
+check "... also without the check" wait_for lab_status 'any(.nodes[0].probes[]; .name != "check" and .warning)'
+check "a message says so" wait_for has_mail 'is[[:space:]]+full'
 check "baton check does not say OK" not lab_baton check
 check "the check fails" not on server01 "$QUERY"
 on server01 'systemctl stop crowd'
-check "the warning ends" wait_for 30 not is_full
+check "the warning ends" wait_for not is_full
 check "Baton has only reported it" has_not_intervened

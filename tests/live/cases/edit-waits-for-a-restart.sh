@@ -27,33 +27,33 @@ END
 lab_group_xml "${LAB_QUICK[@]}" restarts=1 | sed "/<address /{ h; s/$LAB_FLOATING/$OLD/; G }" | lab_configure_groups ||
     lab_broken "can't configure"
 require "batond starts" lab_start_batond
-require "the service starts" wait_for 60 has_settled server01
+require "the service starts" wait_for has_settled server01
 
 change="address $NEW is new, address $OLD is removed"
 require "a new address is accepted" edit "s/$OLD/$NEW/"
 check "the reload names the change and the command" output_has "$change. To apply it now, with a short outage: baton restart mail"
 lab_stop_batond && lab_start_batond || exit 2
-check "the change is pending after a restart of batond" wait_for 30 runs_with server01 "$change"
-check "the probes pass at the old address" wait_for 40 has_probed
+check "the change is pending after a restart of batond" wait_for runs_with server01 "$change"
+check "the probes pass at the old address" wait_for has_probed
 check "the service was not interrupted" started_once
 lab_on server01 systemctl kill --signal STOP records
-check "a hang is still noticed" wait_for 60 lab_log_has "restart in place"
-check "the repair keeps the old address" wait_for 150 answers_at "$OLD"
-require "the repair ends" wait_for 60 lab_all_well server01
-require "the change is still pending" wait_for 60 runs_with server01 "$change"
+check "a hang is still noticed" wait_for lab_log_has "restart in place"
+check "the repair keeps the old address" wait_for answers_at "$OLD"
+require "the repair ends" wait_for lab_all_well server01
+require "the change is still pending" wait_for runs_with server01 "$change"
 check "the advised command succeeds" restart_as_advised
 check "the new address serves" answers_at "$NEW"
 check "the old address is gone" not lab_has_address server01 "$OLD"
-check "nothing is pending" wait_for 30 has_settled server01
+check "nothing is pending" wait_for has_settled server01
 
 require "a new prefix length is accepted" edit "s,$NEW/24,$NEW/32,"
 check "the reload names it" output_has "address $NEW is changed"
 check "a restart right after the reload succeeds" lab_baton restart mail
 check "the address has the new length" eval "ip -n server01 -o address | grep $NEW/32"
-check "nothing is pending after it" wait_for 30 has_settled server01
+check "nothing is pending after it" wait_for has_settled server01
 
 require "the first address is accepted again" edit "s,$NEW/32,$OLD/24,"
 check "a move succeeds" lab_baton failover mail --wait
-check "the move applies the change" wait_for 30 has_settled server02
+check "the move applies the change" wait_for has_settled server02
 check "the first address serves" answers_at "$OLD"
 check "the other is gone" not lab_has_address server01 "$NEW"

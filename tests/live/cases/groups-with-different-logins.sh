@@ -12,6 +12,6 @@ lab_serve_on server01 || lab_broken "can't start the service"
         'status=test -e /tmp/cache || exit 3')
     LAB_GROUP=cache LAB_LOGIN=root LAB_INTERFACE='' lab_group_xml timeout=3 | sed '/<share/d'
 } | lab_configure_groups
-lab_start_batond && wait_for 90 lab_on server01 test -s /tmp/cache || lab_broken "the second group does not start"
+lab_start_batond && wait_for lab_on server01 test -s /tmp/cache || lab_broken "the second group does not start"
 
 check "the second group's command ran as root" lab_on server01 sh -c 'cat /tmp/cache; grep -qx root /tmp/cache'

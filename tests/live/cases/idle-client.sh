@@ -10,6 +10,6 @@ lab_guard "${LAB_QUICK[@]}"
 
 lab_exec client bash -c "exec cat </dev/tcp/$LAB_FLOATING/$SERVICE_PORT" >"$LAB_DIR/greeting" &
 idle=$!
-wait_for 30 grep server01 "$LAB_DIR/greeting" || lab_broken "the idle client is not greeted"
+wait_for grep server01 "$LAB_DIR/greeting" || lab_broken "the idle client is not greeted"
 lab_baton failover --wait || lab_broken "the move fails"
-check "the idle client's connection ends" wait_for 15 not kill -0 $idle
+check "the idle client's connection ends" wait_for not kill -0 $idle

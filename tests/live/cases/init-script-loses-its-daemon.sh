@@ -18,8 +18,8 @@ lab_each install_init_script
 element='<commands name="legacy" init="legacy"/>'
 lab_configure_elements <<<"<resources><address ip='$LAB_FLOATING/24' interface='$LAB_INTERFACE'/>$element</resources>"
 require "batond starts" lab_start_batond
-require "the group is guarded" wait_for 60 lab_all_well server01
-require "the service answers" lab_await_write 30
+require "the group is guarded" wait_for lab_all_well server01
+require "the service answers" lab_await_write
 lab_on server01 start-stop-daemon --stop --retry KILL/5 --pidfile /run/records.pid || lab_broken "can't kill the daemon"
-check "Baton restarts the service" wait_for 30 lab_log_has 'restart in place done'
-check "server01 serves again" wait_for 15 lab_served_by server01
+check "Baton restarts the service" wait_for lab_log_has 'restart in place done'
+check "server01 serves again" wait_for lab_served_by server01

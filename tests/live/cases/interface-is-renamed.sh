@@ -10,6 +10,6 @@ lab_guard "${LAB_QUICK[@]}" start_attempts=1
 lab_on server02 ip -batch - <<<"link set $LAB_INTERFACE down
 link set $LAB_INTERFACE name bt9 up" || lab_broken "can't rename the interface"
 check "server02 is no longer healthy" \
-    wait_for 20 lab_status 'any(.nodes[]; .name == "server02" and .healthy != "yes")'
+    wait_for lab_status 'any(.nodes[]; .name == "server02" and .healthy != "yes")'
 try_to_move
 check "the service was not interrupted" started_once

@@ -11,4 +11,4 @@ SERVICE_SETTINGS=("${SERVICE_SETTINGS[@]:1}")
 lab_guard "${LAB_QUICK[@]}"
 
 lab_on server01 rm /run/records.pid
-check "server02 takes over" wait_for 60 lab_is_active server02
+check "server02 takes over" wait_for lab_is_active server02

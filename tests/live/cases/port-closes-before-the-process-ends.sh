@@ -8,9 +8,9 @@ lab_guard "${LAB_QUICK[@]}"
 status_matches() { lab_baton status --details | grep -E "$1"; }
 
 { lab_baton pause --reason "an upgrade" && lab_on server01 systemctl stop records &&
-    lab_by_hand server01 sh -c "SHUTDOWN=10 $START_DAEMON" && wait_for 30 lab_served && lab_baton resume; } >/dev/null ||
+    lab_by_hand server01 sh -c "SHUTDOWN=10 $START_DAEMON" && wait_for lab_served && lab_baton resume; } >/dev/null ||
     lab_broken "can't restart the service by hand"
-require "status warns" wait_for 30 status_matches 'outside its unit'
+require "status warns" wait_for status_matches 'outside its unit'
 lab_baton failover >/dev/null
-check "Baton ends it, and tracks it after its port has closed" wait_for 20 status_matches 'has closed port'
-check "the client is served after the process has exited" wait_for 60 lab_served
+check "Baton ends it, and tracks it after its port has closed" wait_for status_matches 'has closed port'
+check "the client is served after the process has exited" wait_for lab_served

@@ -9,6 +9,6 @@ extend_unit server01 SendSIGKILL=no TimeoutStopSec=1 Environment=SHUTDOWN=600
 lab_guard "${LAB_QUICK[@]}" fence=hook
 
 try_to_move
-check "server02 serves" wait_for 30 lab_is_active server02
+check "server02 serves" wait_for lab_is_active server02
 require "the kill has made a fence unnecessary" lab_is_on server01
 check "the process has ended" not lab_on server01 pgrep record-server

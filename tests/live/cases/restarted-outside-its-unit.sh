@@ -10,9 +10,9 @@ lab_guard "${LAB_QUICK[@]}"
 # The pause only keeps Baton from reacting to the gap between the stop and the start.
 lab_baton pause --reason "a restart by hand" && lab_on server01 sh -c "systemctl stop records
     $START_DAEMON" &&
-    wait_for 30 lab_on server01 bash -c ": </dev/tcp/127.0.0.1/$SERVICE_PORT" && lab_baton resume ||
+    wait_for lab_on server01 bash -c ": </dev/tcp/127.0.0.1/$SERVICE_PORT" && lab_baton resume ||
     lab_broken "can't restart the service by hand"
-check "status names the process" wait_for 20 lab_status '.nodes[0].resources[1] | .outside and (.detail | test("record-server"))'
+check "status names the process" wait_for lab_status '.nodes[0].resources[1] | .outside and (.detail | test("record-server"))'
 check "server02 was never started" test "$(service_writers | grep -c server02)" = 0
 
 # Break both ss and /proc/net/tcp. Baton then can't see the listener, and must not conclude that it is gone.
@@ -22,6 +22,6 @@ case $* in */proc/net/tcp*) echo 'Permission denied' >&2 && exit 2 ;; esac
 exec /usr/bin/awk "$@"
 END
 lab_on server01 ln -s /bin/false /usr/local/bin/ss
-check "status gives the error" wait_for 20 lab_status '.nodes[0].resources[1].detail | test("listeners.*Permission denied")'
+check "status gives the error" wait_for lab_status '.nodes[0].resources[1].detail | test("listeners.*Permission denied")'
 lab_baton failover >/dev/null 2>&1
 check "server02 is still not started" not wait_for 10 lab_on server02 pgrep record-server

@@ -39,28 +39,28 @@ check "the refusal names the boot ID" output_has "boot ID"
 
 add_address server01 61 && edit server01 61
 check "SIGHUP can't add the host key" on server03 'systemctl kill --kill-who=main -s HUP batond'
-check "its refusal names the command" wait_for 30 lab_log_has "baton replace server01 $LAB_NET.61"
+check "its refusal names the command" wait_for lab_log_has "baton replace server01 $LAB_NET.61"
 check "a reload accepts a new address beside the old one" lab_baton reload
 drop_address server01 11
-check "server01 is well there" wait_for 60 is_at server01 61
+check "server01 is well there" wait_for is_at server01 61
 
 add_address server01 62 && drop_address server01 61
-require "server01 is missed" wait_for 60 is_silent
+require "server01 is missed" wait_for is_silent
 check "baton replace accepts a new address without the old one" lab_baton replace server01 "$LAB_NET.62" --yes
-check "server01 is well there" wait_for 60 is_at server01 62
+check "server01 is well there" wait_for is_at server01 62
 
 add_address server01 63 && drop_address server01 62
 on server03 'systemctl restart batond' && edit server01 63
-check "a reload accepts it from a batond that has never reached the server" wait_for 30 lab_baton reload
-check "server01 is well there" wait_for 60 is_at server01 63
+check "a reload accepts it from a batond that has never reached the server" wait_for lab_baton reload
+check "server01 is well there" wait_for is_at server01 63
 
 add_address server02 71
 check "baton replace accepts a standby's new address beside the old one" lab_baton replace server02 "$LAB_NET.71" --yes
 drop_address server02 12
-check "server02 is well there" wait_for 60 is_at server02 71
+check "server02 is well there" wait_for is_at server02 71
 add_address server02 72 && drop_address server02 71 && edit server02 72
 check "a reload accepts a standby's new address" lab_baton reload
-check "server02 is well there" wait_for 60 is_at server02 72
+check "server02 is well there" wait_for is_at server02 72
 
 on server03 "ip address add 10.79.0.13/24 dev $LAB_INTERFACE" && on server02 "ip address add 10.79.0.12/24 dev $LAB_INTERFACE"
 check "in another network, Baton's key is admitted from the controller's address there" \
@@ -68,7 +68,7 @@ check "in another network, Baton's key is admitted from the controller's address
 check "the server can return" lab_baton replace server02 "$LAB_NET.72" --yes
 
 on server03 'systemctl restart batond'
-check "the servers are known after a restart" wait_for 60 is_at server01 63
+check "the servers are known after a restart" wait_for is_at server01 63
 check "none was taken for another machine" not lab_log_has "fencing token is not found\|the original machine"
 check "the service was never restarted" still_prints "$invocation" on server01 'systemctl show -p InvocationID records'
 check "the service moves" lab_baton failover mail --wait

@@ -13,4 +13,4 @@ lab_serve_on() { lab_on "$1" ip address add "$LAB_FLOATING/24" dev $LAB_INTERFAC
 lab_guard "${LAB_QUICK[@]}" start_attempts=1
 
 require "a planned move succeeds" lab_baton failover --wait
-check "server02 serves" wait_for 30 lab_is_active server02
+check "server02 serves" wait_for lab_is_active server02

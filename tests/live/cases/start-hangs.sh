@@ -9,6 +9,6 @@ extend_unit server02 TimeoutStartSec=infinity Environment=RECOVERY=3600
 lab_guard "${LAB_QUICK[@]}" deadline=10 start_attempts=1 fence=hook
 
 lab_baton failover || lab_broken "the move is refused"
-wait_for 60 lab_on server02 pgrep record-server || lab_broken "the start on server02 does not begin"
-check "server01 serves again" wait_for 45 lab_is_active server01
+wait_for lab_on server02 pgrep record-server || lab_broken "the start on server02 does not begin"
+check "server01 serves again" wait_for lab_is_active server01
 check "server02 was stopped, and not fenced" lab_is_on server02

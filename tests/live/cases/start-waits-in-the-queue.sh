@@ -10,6 +10,6 @@ extend_unit server02 '[Unit]' Wants=needed.service After=needed.service
 lab_guard "${LAB_QUICK[@]}" restarts=1 deadline=8
 start_is_queued() { lab_on server02 systemctl list-jobs | grep records.service; }
 
-lab_baton failover && wait_for 60 start_is_queued || lab_broken "no start is queued on server02"
-require "server01 serves again" wait_for 150 lab_is_active server01
+lab_baton failover && wait_for start_is_queued || lab_broken "no start is queued on server02"
+require "server01 serves again" wait_for lab_is_active server01
 check "no start waits on server02" not start_is_queued

@@ -25,6 +25,6 @@ passes_on_the_nodes() {
 }
 check "preflight" passes_on_the_nodes
 check "a planned move" lab_baton failover --wait
-require "server01 is ready" wait_for 60 lab_all_well server02
+require "server01 is ready" wait_for lab_all_well server02
 lab_kill_service server02
-check "a failover" wait_for 60 lab_is_active server01
+check "a failover" wait_for lab_is_active server01

@@ -21,9 +21,9 @@ start() {
     "$build/core/programs/batond/batond" --config "$config" 2>"$work/batond.log" &
     daemon=$!
     disown
-    wait_for 30 run_baton status >/dev/null || fail "batond does not start"
+    wait_for run_baton status >/dev/null || fail "batond does not start"
 }
-stop() { kill "$daemon" && wait_for 30 gone && daemon=''; }
+stop() { kill "$daemon" && wait_for gone && daemon=''; }
 list_files() { (cd "$work" && find etc outside state -type f -exec sha256sum {} + -o -printf '%p %m %l\n' 2>&1 | sort); }
 is_refused() { # TEXT COMMAND…: fails with that text, and changes nothing
     local before
@@ -45,7 +45,7 @@ chmod -R go-w "$work/etc"
 # ---- A backup of a running batond
 
 start
-wait_for 30 owner_is server01 || fail "server01 is not adopted"
+wait_for owner_is server01 || fail "server01 is not adopted"
 expect "a token" run_baton token add alice --role operator
 expect "a maintenance" run_baton maintenance files server02 --reason "bad RAM"
 expect "a backup" run_baton backup --config "$config" "$archive"
@@ -117,7 +117,7 @@ expect "the secret is private" test "$(stat -c %a "$work/outside/token")" = 600
 expect "no temporary file is left" rmdir "$work/tmp"
 mkdir "$work/tmp"
 start
-expect "server01 is still active" wait_for 30 owner_is server01
+expect "server01 is still active" wait_for owner_is server01
 expect "server02 is in maintenance again" in_maintenance
 expect "the token is back" eval 'run_baton token list | grep alice'
 expect "so is the history" eval 'run_baton history --events | grep "bad RAM"'
@@ -134,15 +134,15 @@ is_idle() { has_text "server01 Unknown →" "$work/batond.log" && [ "$(count_run
 expect "a pause" run_baton pause files --reason "new switch"
 expect "a rebuild" crash_and_rebuild
 start
-expect "the pause is kept" wait_for 30 has_headline "paused.*new switch"
+expect "the pause is kept" wait_for has_headline "paused.*new switch"
 expect "a stop" eval 'run_baton resume files && run_baton stop files --reason "no licence"'
-expect "... works" wait_for 30 test ! -e "$work/nodes/server01.up"
+expect "... works" wait_for test ! -e "$work/nodes/server01.up"
 expect "a rebuild" crash_and_rebuild
 start
-expect "the stop is kept" wait_for 30 has_headline "stopped.*no licence"
-expect "... and nothing starts" wait_for 30 is_idle
+expect "the stop is kept" wait_for has_headline "stopped.*no licence"
+expect "... and nothing starts" wait_for is_idle
 expect "a start" run_baton start files
-expect "... works" wait_for 30 owner_is server01
+expect "... works" wait_for owner_is server01
 stop
 
 # ---- A backup while the files are broken
@@ -159,14 +159,14 @@ cp "$work/good.xml" "$config"
 echo 'if then' >>"$work/etc/own.lua"
 expect "a rebuild with a broken policy" crash_and_rebuild
 start
-expect "batond runs the accepted one" wait_for 30 owner_is server01
-expect "... and names the broken one" wait_for 30 has_headline own.lua
+expect "batond runs the accepted one" wait_for owner_is server01
+expect "... and names the broken one" wait_for has_headline own.lua
 stop
 cp "$here/files.lua" "$work/etc/own.lua"
 
 # ---- A journal that is put back by hand
 
-is_recognised() { start && wait_for 30 owner_is server01 && stop && grep -q 'journal was restored' "$work/batond.log"; }
+is_recognised() { start && wait_for owner_is server01 && stop && grep -q 'journal was restored' "$work/batond.log"; }
 change_journal() { start && run_baton pause files --reason test && run_baton resume files && stop; }
 
 expect "a restart is no restore" eval '! is_recognised'

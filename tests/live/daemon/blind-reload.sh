@@ -29,7 +29,7 @@ begin() {
     stop_daemon
     rm -rf "$work/state"
     start_daemon batond.log
-    wait_for 30 has_status .name || fail "batond does not start"
+    wait_for has_status .name || fail "batond does not start"
 }
 has_status() { run_baton status --json | jq -e -n "input.groups[0] | $1" >/dev/null; }
 has_problem() { has_status "any(.problems[]; .code == \"no-service\" and .severity == \"$1\")"; }
@@ -45,13 +45,13 @@ own_policy 'extends = "postfix-floating-ip"' && configure '' "$MAIL" && begin
 own_policy ''
 is_refused "a policy without its base" "service dies, service hangs"
 : >"$work/batond.log" && kill -HUP "$daemon"
-wait_for 30 grep -aq "not reloaded.*service dies" "$work/batond.log" || fail "SIGHUP is not refused"
+wait_for grep -aq "not reloaded.*service dies" "$work/batond.log" || fail "SIGHUP is not refused"
 has_status .policy.watches_service || fail "a refused reload has changed the policy"
 is_reported() { run_baton status --json | jq -e -n 'any(input.problems[]?; .code == "config-refused")' >/dev/null; }
 for restart in first second; do
-    wait_for 30 is_reported || fail "the refused edit is no problem"
+    wait_for is_reported || fail "the refused edit is no problem"
     stop_daemon && start_daemon batond.log
-    wait_for 30 has_status .policy.watches_service || fail "the $restart restart has loaded the refused edit"
+    wait_for has_status .policy.watches_service || fail "the $restart restart has loaded the refused edit"
 done
 ! run_baton policy check "$work/own.lua" --config "$work/baton.xml" >/dev/null || fail "the check passes"
 run_baton reload --dry-run --force >/dev/null || fail "the dry run ignores --force"

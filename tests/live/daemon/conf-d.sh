@@ -19,7 +19,7 @@ trap 'kill -9 "${running[@]}" 2>/dev/null; clean_up' EXIT
 ok() { # TITLE COMMAND…: must succeed within 30 s
     local what=$1
     shift
-    wait_for 30 "$@" || fail "FAILED: $what; $(cat "$work/said" 2>&1)"
+    wait_for "$@" || fail "FAILED: $what; $(cat "$work/said" 2>&1)"
     passed=$((passed + 1))
 }
 
@@ -60,7 +60,7 @@ end_all() {
 of() { # DAEMON ARGUMENT…: runs baton against that daemon
     local n=$1
     shift
-    BATON_SOCKET=$work/$n/control.sock timeout 60 "$build/tools/baton/baton" "$@" 2>&1
+    BATON_SOCKET=$work/$n/control.sock timeout "$WAIT_LIMIT_S" "$build/tools/baton/baton" "$@" 2>&1
 }
 reloads() { of "$1" reload >"$work/said"; }
 refuses() { ! reloads "$1" && grep -qF -- "$2" "$work/said"; }

@@ -33,7 +33,7 @@ require "the service runs without Baton" lab_serve_on server01
 require "baton new guards it" lab_ask manual_baton new $LAB_GROUP --unit records --user admin --fence none --take-over \
     --servers "$(lab_address server01),$(lab_address server02)" --address "$LAB_FLOATING" --share "$LAB_SHARE"
 : >"$LAB_DIR/server03/runs-batond"
-require "server01 is active, and server02 a standby" wait_for 60 lab_all_well server01
+require "server01 is active, and server02 a standby" wait_for lab_all_well server01
 # shellcheck disable=SC2016  # for the server's shell
 check "batond runs as the user baton, and starts at boot" on '
     [ "$(stat -c %U "/proc/$(systemctl show --value -p MainPID batond)")" = baton ] && systemctl is-enabled batond'
@@ -44,10 +44,10 @@ require "a supplied hook is linked" on 'cd /etc/baton/hooks; mkdir paused.d
     printf "#!/bin/sh\nid -un >/var/lib/baton-hooks/ran\n" | install /dev/stdin paused.d/20-own'
 check "batond accepts it" on 'batond --config /etc/baton/baton.xml --check && test -x /etc/baton/hooks/paused.d/10-run'
 on "rm /etc/baton/hooks/paused.d/10-run; baton pause $LAB_GROUP && baton resume $LAB_GROUP" >/dev/null
-check "hooks run as their own user" wait_for 20 on 'grep -x baton-hooks /var/lib/baton-hooks/ran'
-require "the group is guarded again" wait_for 60 lab_all_well server01
+check "hooks run as their own user" wait_for on 'grep -x baton-hooks /var/lib/baton-hooks/ran'
+require "the group is guarded again" wait_for lab_all_well server01
 
 printf '[Service]\nExecStartPre=/bin/false\n' | lab_write server01 /etc/systemd/system/records.service.d/broken.conf
 lab_on server01 systemctl daemon-reload && lab_kill_service server01
-require "server02 takes over" wait_for 120 lab_is_active server02
-check "server02 serves the client" wait_for 30 lab_served_by server02
+require "server02 takes over" wait_for lab_is_active server02
+check "server02 serves the client" wait_for lab_served_by server02

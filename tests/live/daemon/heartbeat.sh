@@ -35,7 +35,7 @@ start() { # NAME XML [OPTION]
 </baton>
 XML
     "$build/core/programs/batond/batond" --config "$work/$1.xml" "${@:3}" 2>"$work/$1.log" &
-    ok "$1 starts" wait_for 30 grep -s ready: "$work/$1.log"
+    ok "$1 starts" wait_for grep -s ready: "$work/$1.log"
 }
 has_lease() { BATON_SOCKET=$work/$1.sock "$build/tools/baton/baton" status --json | jq -e '.controllers.running != []'; }
 has_sent() { grep -F "GET /$1?key=s3cret " "$work/requests"; }
@@ -52,16 +52,16 @@ start_etcd 2479
 doomed=$!
 start shadow '' --shadow
 start cut-off "$(print_pool 2479)"
-ok "a member has its lease before its etcd ends" wait_for 30 has_lease cut-off
+ok "a member has its lease before its etcd ends" wait_for has_lease cut-off
 kill "$doomed"
 start wrong-url ''
 start member "$(print_pool 2379)"
 start single ''
 ok "a start alone sends nothing" not grep GET "$work/requests"
 
-ok "a single controller sends it, without any other receiver" wait_for 90 has_sent single
-ok "a member sends it, even without a group" wait_for 30 has_sent member
-ok "a refusal is logged" wait_for 30 grep 'heartbeat is not delivered.*404' "$work/wrong-url.log"
+ok "a single controller sends it, without any other receiver" wait_for has_sent single
+ok "a member sends it, even without a group" wait_for has_sent member
+ok "a refusal is logged" wait_for grep 'heartbeat is not delivered.*404' "$work/wrong-url.log"
 ok "a member without etcd is silent" not has_sent cut-off
 ok "a shadow is silent" not has_sent shadow
 ok "no log has the URL" not grep s3cret "$work"/*.log

@@ -63,8 +63,8 @@ expect 3 "still on" run_on_node "$hook"
 # The hook gets its BOM while batond runs. Then the active node is cut off, and still serves.
 is_fence_refused() { run_baton history --events | grep -q "10-off: can't be run: .*BOM"; }
 start_daemon daemon.log
-wait_for 60 owner_is server01 || fail "server01 is not adopted"
+wait_for owner_is server01 || fail "server01 is not adopted"
 save_as BOM
 touch "$work/nodes/server01.dark" && rm "$work/nodes/server01.ok"
-wait_for 60 is_fence_refused || fail "the fence does not fail with the cause"
+wait_for is_fence_refused || fail "the fence does not fail with the cause"
 [ "$(count_running)" = 1 ] || fail "the service runs twice"

@@ -41,7 +41,7 @@ fresh() { # DEADLINE
 
 begin() {
     start_daemon daemon.log
-    wait_for 60 owner_is server01 || fail "server01 is not adopted"
+    wait_for owner_is server01 || fail "server01 is not adopted"
 }
 
 # ---- A hanging hook does not delay the move, and does not outlive a killed daemon -------------
@@ -50,12 +50,12 @@ fresh 60s
 hook failover 10-hangs "trap '' TERM HUP" 'setsid -f sleep 600' 'sleep 600 &' 'touch hangs' 'kill -STOP 0'
 begin
 rm "$work/nodes/server01.ok"
-wait_for 60 is_there hangs || fail "the hook is not run"
-wait_for 50 owner_is server02 || fail "the service does not move while a hook hangs"
+wait_for is_there hangs || fail "the hook is not run"
+wait_for owner_is server02 || fail "the service does not move while a hook hangs"
 [ "$(left)" -ge 3 ] || fail "the hook has ended too early"
 pass
 stop_daemon
-wait_for 20 none_left || fail "$(left) processes of a hook are left after the end of the daemon"
+wait_for none_left || fail "$(left) processes of a hook are left after the end of the daemon"
 pass
 
 # ---- Many misbehaving hooks for one event -------------------------------------------------------
@@ -76,11 +76,11 @@ hook failover 90-good 'touch failover.told'
 hook completed 10-good 'touch completed.told'
 begin
 rm "$work/nodes/server01.ok"
-wait_for 60 owner_is server02 || fail "the service does not move beside such hooks"
-wait_for 60 is_there failover.told || fail "the last hook of the event is not run"
-wait_for 60 is_there completed.told || fail "the hooks of the next event are not run"
+wait_for owner_is server02 || fail "the service does not move beside such hooks"
+wait_for is_there failover.told || fail "the last hook of the event is not run"
+wait_for is_there completed.told || fail "the hooks of the next event are not run"
 ! is_there never || fail "a world-writable or non-executable hook was run"
-wait_for 20 none_left || fail "$(left) processes of hooks are left"
+wait_for none_left || fail "$(left) processes of hooks are left"
 pass
 for words in '10-hangs: timed out after' '11-floods: timed out after' '14-crashes: killed by signal 11' \
     '15-is-deaf: timed out after' '16-stops: timed out after' '18-no-shell: can'"'"'t be run: its interpreter' \
@@ -102,15 +102,15 @@ pass
 
 hook before-move 10-hangs "trap '' TERM" 'while :; do sleep 600; done'
 touch "$work/nodes/server01.ok"
-wait_for 60 eval 'run_baton status --json | jq -e ".groups[0].nodes[] | select(.name == \"server01\") | .state == \"Standby\"" >/dev/null' ||
+wait_for eval 'run_baton status --json | jq -e ".groups[0].nodes[] | select(.name == \"server01\") | .state == \"Standby\"" >/dev/null' ||
     fail "server01 does not become a standby again"
 ! run_baton failover files --wait || fail "a planned move is made though its hook hangs"
 owner_is server02 || fail "a refused move has changed the active node"
-wait_for 20 none_left || fail "$(left) processes of a before-move hook are left"
+wait_for none_left || fail "$(left) processes of a before-move hook are left"
 hook before-move 10-hangs 'setsid -f sleep 600' 'exit 0'
 run_baton failover files --wait || fail "a planned move is refused though its hook approves"
-wait_for 20 owner_is server01 || fail "a planned move has not moved the service"
-wait_for 20 none_left || fail "$(left) processes of an approving hook are left"
+wait_for owner_is server01 || fail "a planned move has not moved the service"
+wait_for none_left || fail "$(left) processes of an approving hook are left"
 pass
 
 # ---- baton hooks test --------------------------------------------------------------------------
@@ -132,7 +132,7 @@ else
     as_nobody=()
 fi
 start_daemon daemon.log "${as_nobody[@]}"
-wait_for 60 owner_is server01 || fail "server01 is not adopted"
+wait_for owner_is server01 || fail "server01 is not adopted"
 run_baton failover files --wait || fail "no planned move"
 hook blocked 10-good 'id -un; echo "$BATON_ACTIVE_NODE $BATON_TEST"'
 try_event blocked || fail "baton hooks test fails for a hook that succeeds"
@@ -157,11 +157,11 @@ over='. "'$here'/../../../hooks/lib/common.sh"; is_end_event && touch "$BATON_EV
 hook unexpected-instance 10-over "$over"
 hook remediation 10-over "$over"
 touch "$work/nodes/server01.up"
-wait_for 60 is_there unexpected-instance.over || fail "is_end_event misses the stop of an unexpected instance"
+wait_for is_there unexpected-instance.over || fail "is_end_event misses the stop of an unexpected instance"
 # A service that fails this soon after its start would be moved, so put the other node into maintenance.
 run_baton maintenance files server01 --reason test >/dev/null || fail "no maintenance"
 rm "$work/nodes/server02.up"
-wait_for 60 is_there remediation.over || fail "is_end_event misses the end of a remediation"
+wait_for is_there remediation.over || fail "is_end_event misses the end of a remediation"
 pass
 
 # ---- The readiness checks test start hooks, but only those that support it --------------------

@@ -20,10 +20,10 @@ footprint() {
 }
 has_no_probe_file() { [ -z "$(lab_on server01 find "$LAB_SHARE" -name '.baton-??????')" ]; }
 
-require "all probes and checks have run" wait_for 90 has_settled
+require "all probes and checks have run" wait_for has_settled
 # This check logs in every ten minutes. It is among the first of a round.
-require "the login is checked a second time" wait_for 90 lab_status 'all(.readiness.checks[] | select(.name == "reached"); .for_ms - .age_ms > 5000)'
+require "the login is checked a second time" wait_for lab_status 'all(.readiness.checks[] | select(.name == "reached"); .for_ms - .age_ms > 5000)'
 footprint >"$LAB_DIR/footprint"
-require "the share is probed 15 more times" wait_for 90 lab_status "$share_probes >= $(lab_status "$share_probes") + 15"
+require "the share is probed 15 more times" wait_for lab_status "$share_probes >= $(lab_status "$share_probes") + 15"
 check "logs and files have not grown" diff "$LAB_DIR/footprint" <(footprint)
-check "the probe leaves no file on the share" wait_for 10 has_no_probe_file
+check "the probe leaves no file on the share" wait_for has_no_probe_file

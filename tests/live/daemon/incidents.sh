@@ -15,7 +15,7 @@ history_matches() { # FILTER [ARGUMENT…]
 }
 
 expect() { # NAME FILTER [ARGUMENT…]
-    wait_for 20 history_matches "${@:2}" || fail "$1: $(run_baton history; run_baton history --events)"
+    wait_for history_matches "${@:2}" || fail "$1: $(run_baton history; run_baton history --events)"
     passed=$((passed + 1))
     echo "ok: $1"
 }
@@ -27,7 +27,7 @@ expect_last() { # NAME ID FILTER: the newest row has this ID, and has ended
 # shellcheck disable=SC2317 # called by wait_for
 has_undelivered() { run_baton check | grep -q 'could not be delivered'; }
 
-operate() { wait_for 20 run_baton "$@" >/dev/null || fail "baton $*: $(cat "$work/refused")"; }
+operate() { wait_for run_baton "$@" >/dev/null || fail "baton $*: $(cat "$work/refused")"; }
 
 fresh_nodes
 sed -i 's,<group name="files">,&<readiness enabled="no"/>,' "$work/baton.xml" # No drill passes without ssh otherwise.
@@ -80,13 +80,13 @@ stop_daemon
 sed -i 's|<baton>|&<notify mail="ops@example.com" server="127.0.0.1:1"/>|' "$work/baton.xml"
 start_daemon third.log
 operate pause files
-wait_for 30 has_undelivered || fail "undelivered mail is no problem"
+wait_for has_undelivered || fail "undelivered mail is no problem"
 kill "$daemon"
-wait_for 20 gone || fail "batond does not end"
+wait_for gone || fail "batond does not end"
 jq '.queues = {}' "$work/state/messages.json" >"$work/messages.json"
 mv "$work/messages.json" "$work/state/"
 start_daemon fourth.log
-wait_for 4 has_undelivered || fail "a restart has ended the problem of undelivered mail"
+wait_for has_undelivered || fail "a restart has ended the problem of undelivered mail"
 
 run_baton history | tee "$work/screen"
 run_baton history files 7

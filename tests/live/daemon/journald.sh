@@ -15,7 +15,7 @@ passed=0
 ok() { # TITLE COMMAND…: must succeed within 30 s
     local what=$1
     shift
-    wait_for 30 "$@" || fail "FAILED: $what; $(journalctl --no-pager -n 30 2>&1)"
+    wait_for "$@" || fail "FAILED: $what; $(journalctl --no-pager -n 30 2>&1)"
     passed=$((passed + 1))
 }
 finds() { journalctl --quiet --output cat "${@:2}" | grep -q -- "$1"; } # PATTERN MATCH…

@@ -36,24 +36,24 @@ kill_at() { # N
     rm -rf "$work/state" "$work/control.sock"
     fresh_nodes
     start_daemon first.log env LD_PRELOAD="$build/tests/live/libkill_at_write.so" KILL_AT_WRITE="$n"
-    wait_for 20 start_settled || fail "kill at write $n: neither up nor killed"
-    wait_for 20 move_settled server01 || fail "kill at write $n: neither killed nor adopted"
+    wait_for start_settled || fail "kill at write $n: neither up nor killed"
+    wait_for move_settled server01 || fail "kill at write $n: neither killed nor adopted"
     rm -f "$work/nodes/server01.ok"
-    wait_for 20 move_settled server02 || fail "kill at write $n: neither killed nor moved"
+    wait_for move_settled server02 || fail "kill at write $n: neither killed nor moved"
     if ! gone; then
         touch "$work/nodes/server01.ok"
-        wait_for 20 is_healthy_again || fail "kill at write $n: server01 is not healthy again"
+        wait_for is_healthy_again || fail "kill at write $n: server01 is not healthy again"
         run_baton failback files --reason "back again" >/dev/null
-        wait_for 20 move_settled server01 || fail "kill at write $n: neither killed nor moved back"
+        wait_for move_settled server01 || fail "kill at write $n: neither killed nor moved back"
         end=either
     fi
     [ "$(count_running)" -le 1 ] || fail "kill at write $n: two nodes serve"
     gone || return 1
     start_daemon second.log
     if [ $end = either ]; then
-        wait_for 20 one_serves || fail "kill at write $n: none serves alone after the restart"
+        wait_for one_serves || fail "kill at write $n: none serves alone after the restart"
     else
-        wait_for 20 owner_is server02 || fail "kill at write $n: server02 does not serve after the restart"
+        wait_for owner_is server02 || fail "kill at write $n: server02 does not serve after the restart"
     fi
 }
 

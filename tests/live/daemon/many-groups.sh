@@ -49,7 +49,7 @@ chmod go-w "$work/baton.xml" "$work/quiet.lua"
 names=$(seq -f 'group%g' $count)
 
 start_daemon batond.log
-wait_for 60 grep -q 'text="ready: ' "$work/batond.log" || fail "batond does not run"
+wait_for grep -q 'text="ready: ' "$work/batond.log" || fail "batond does not run"
 check_equal "baton status --json" "$names" "$(run_baton status --json | jq -r '.groups[].name, .after // empty')"
 check_equal "baton status" $count "$(run_baton status | grep -c '^group')"
 check_equal "baton status GROUP, for the last group" "group$count" "$(run_baton status group$count --json | jq -r '.groups[].name')"

@@ -21,28 +21,28 @@ lab_on server02 sh -c 'sed -i "s/^Type=.*/&\nLimitNOFILE=4096/" /etc/systemd/sys
 } | lab_configure_groups
 require "the service runs" lab_serve_on server01
 require "batond starts" lab_start_batond
-require "it guards the service" wait_for 60 lab_all_well server01
+require "it guards the service" wait_for lab_all_well server01
 lab_preflight >/dev/null
 check "a harmless difference is reported" messages_expect 'at risk because of server02.*differ'
 
 : >"$MAILBOX/closed"
 lab_power_off server02
 require "a pause" lab_baton pause --reason work
-check "undelivered mail is a problem" wait_for 30 check_says 'ops@example.com could not be delivered'
+check "undelivered mail is a problem" wait_for check_says 'ops@example.com could not be delivered'
 rm "$MAILBOX/closed"
 check "it comes later" messages_expect 'planned work'
-check "that ends the problem" wait_for 10 not check_says delivered
+check "that ends the problem" wait_for not check_says delivered
 check "the standby's death is reported" messages_expect 'at risk because of server02.*server02 does not answer'
 
 lab_on server01 systemctl stop records
 check "an outage during the pause is reported" messages_expect 'DOWN: ACTION NEEDED: a failure on server01.*paused'
 lab_boot server02
-require "the standby is back" wait_for 60 lab_is_in_state server02 Standby
+require "the standby is back" wait_for lab_is_in_state server02 Standby
 require "the pause ends" lab_baton resume
-check "the outage's end is reported" wait_for 60 has_mail 'resolved: a failure|after a failure'
+check "the outage's end is reported" wait_for has_mail 'resolved: a failure|after a failure'
 
 active=$(lab_baton status --json | jq -r '.groups[0].active_node')
 extend_unit "$active" "ExecStartPre=/bin/sh -c 'echo Syntax error in line 7:; echo no such option; seq 4; exit 1'"
 lab_kill_service "$active"
 check "the first message about a failed start quotes the service's error" \
-    wait_for 60 has_mail "a failure on $active.*Syntax error in line 7: . no such option"
+    wait_for has_mail "a failure on $active.*Syntax error in line 7: . no such option"

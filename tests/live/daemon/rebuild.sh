@@ -25,7 +25,7 @@ require "the service runs without Baton" lab_serve_on server01
 require "baton new guards it" lab_ask manual_baton new $LAB_GROUP --unit records --user admin --fence none --take-over \
     --servers "$(lab_address server01),$(lab_address server02)" --address "$LAB_FLOATING" --share "$LAB_SHARE"
 : >"$LAB_DIR/server03/runs-batond"
-require "server01 is active, and server02 a standby" wait_for 60 lab_all_well server01
+require "server01 is active, and server02 a standby" wait_for lab_all_well server01
 began=$EPOCHREALTIME
 
 # ---- The key
@@ -46,13 +46,13 @@ case $2 in */authorized_keys) ;; *) exec /usr/bin/mv "$@" ;; esac
 echo >>/tmp/edits
 [ "$(wc -l </tmp/edits)" = "$(cat /tmp/held-edit)" ] || exec /usr/bin/mv "$@"
 : >/tmp/held
-timeout 60 sh -c 'while [ -e /tmp/held ]; do sleep 0.05; done'
+timeout 600 sh -c 'while [ -e /tmp/held ]; do sleep 0.05; done'
 exit 1
 END
 kill_at_edit() { # N
     on server02 "rm -f /tmp/edits; echo $1 >/tmp/held-edit" &&
         on server03 'systemd-run --quiet --collect --unit rotation baton rotate-key' &&
-        wait_for 60 on server02 'test -e /tmp/held' &&
+        wait_for on server02 'test -e /tmp/held' &&
         on server03 'systemctl kill --signal KILL rotation; while systemctl -q is-active rotation; do sleep 0.05; done' &&
         on server02 'rm /tmp/held'
 }
@@ -70,7 +70,7 @@ check "the lines have kept their options" still_prints "$options" list_keys serv
 check "no old key is left" not on server03 'ls /etc/baton/*.rotate-*'
 check "the public key fits" on server03 "grep -F \"\$(ssh-keygen -yf $key | cut -d ' ' -f 2)\" $key.pub"
 on server03 'systemctl restart batond'
-require "batond logs in with the new key" wait_for 60 lab_all_well server01
+require "batond logs in with the new key" wait_for lab_all_well server01
 
 # ---- Another controller
 
@@ -97,13 +97,13 @@ done
 check "... and then they admit it" has_access
 require "batond starts" on server04 "$(manual_example baton-servers.7 guide restore | tail -n 1)"
 : >"$LAB_DIR/server04/runs-batond"
-require "server01 is active" wait_for 60 lab_is_active server01
+require "server01 is active" wait_for lab_is_active server01
 check "server02 is in maintenance" lab_status '.nodes[] | select(.name == "server02").maintenance | tostring | contains("bad RAM")'
 check "the token is kept" on server04 'baton token list | grep alice'
 check "so is the certificate" still_prints "$certificate" pin
 check "so is the history" on server04 'baton history --events | grep "epoch 1\|adopts"'
 check "the service has not noticed" lab_untouched_since "$began"
 require "the maintenance ends" lab_baton maintenance $LAB_GROUP server02 --end
-require "server02 is a standby" wait_for 60 lab_all_well server01
+require "server02 is a standby" wait_for lab_all_well server01
 check "the new controller moves the service" lab_baton failover $LAB_GROUP --wait
-check "server02 serves the client" wait_for 30 lab_served_by server02
+check "server02 serves the client" wait_for lab_served_by server02

@@ -37,13 +37,13 @@ stand_still() { # SECONDS
 fresh_nodes
 export BATON_STEP_CLOCK=$work/clock
 start_daemon first.log env LD_PRELOAD="$build/tests/live/libstep_clock.so"
-wait_for 20 owner_is server01 || fail "server01 is not adopted"
-wait_for 20 all_healthy || fail "not all are healthy"
+wait_for owner_is server01 || fail "server01 is not adopted"
+wait_for all_healthy || fail "not all are healthy"
 before=$(moves)
 
 stand_still 3
-wait_for 20 logged 'event=stale .*was suspended' || fail "batond did not detect the suspension"
-wait_for 20 all_healthy || fail "not steady again"
+wait_for logged 'event=stale .*was suspended' || fail "batond did not detect the suspension"
+wait_for all_healthy || fail "not steady again"
 owner_is server01 || fail "server01 no longer owns the group"
 [ "$(moves)" = "$before" ] || fail "something was moved"
 ok "a suspension of 3 s was detected, all nodes were checked again, and nothing moved"
@@ -60,7 +60,7 @@ has_probed_more() { # SINCE
 for ns in 3600000000000 -7200000000000; do
     since=$(probes)
     echo $ns >"$work/clock.new" && mv "$work/clock.new" "$work/clock"
-    wait_for 20 has_probed_more "$since" || fail "no probe is made any more"
+    wait_for has_probed_more "$since" || fail "no probe is made any more"
     all_healthy || fail "not all are healthy"
     owner_is server01 || fail "server01 no longer owns the group"
     [ "$(moves)" = "$before" ] || fail "something was moved"
@@ -68,6 +68,6 @@ for ns in 3600000000000 -7200000000000; do
 done
 
 rm -f "$work/nodes/server01.ok"
-wait_for 20 owner_is server02 || fail "no failover after all that"
+wait_for owner_is server02 || fail "no failover after all that"
 ok "a failover still works"
 echo "$passed passed, 0 failed"

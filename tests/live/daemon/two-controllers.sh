@@ -53,14 +53,14 @@ one_serves() { [ "$(count_running)" = 1 ]; }
 
 configure
 start_daemon first.log
-wait_for 20 owner_is server01 || fail "server01 is not adopted"
+wait_for owner_is server01 || fail "server01 is not adopted"
 stop_daemon
 cp -R "$work/state" "$work/state2"
 start_daemon first-again.log
-wait_for 20 owner_is server01 || fail "server01 is not adopted again"
+wait_for owner_is server01 || fail "server01 is not adopted again"
 run_baton failover files --to server02 --wait >/dev/null || fail "no move"
 start_second second.log
-wait_for 20 second_is_blocked_by epoch || fail "the controller with the old state is not blocked"
+wait_for second_is_blocked_by epoch || fail "the controller with the old state is not blocked"
 owner_is server02 || fail "the controller with the old state has changed the active node"
 grep -q 'got epoch 2 from another controller; this one is at' "$work/second.log" ||
     fail "the log does not say why"
@@ -69,8 +69,8 @@ passed=$((passed + 1))
 # ---- An operator resumes the restored controller, which makes the original controller the outdated one
 
 run_second_baton resume files --reason "the first machine is retired" >/dev/null || fail "no resume"
-wait_for 20 second_has server02 || fail "the second controller does not adopt the running service"
-wait_for 60 is_blocked_by epoch || fail "the first controller does not detect the newer epoch"
+wait_for second_has server02 || fail "the second controller does not adopt the running service"
+wait_for is_blocked_by epoch || fail "the first controller does not detect the newer epoch"
 second_has server02 || fail "the first controller has changed the active node"
 passed=$((passed + 1))
 stop_second
@@ -80,15 +80,15 @@ stop_daemon
 
 configure
 start_daemon first.log
-wait_for 20 owner_is server01 || fail "server01 is not adopted"
+wait_for owner_is server01 || fail "server01 is not adopted"
 stop_daemon
 cp -R "$work/state" "$work/state2"
 start_daemon first-again.log
 start_second second.log
-wait_for 20 owner_is server01 || fail "the first does not adopt server01"
-wait_for 20 second_has server01 || fail "the second does not adopt server01"
+wait_for owner_is server01 || fail "the first does not adopt server01"
+wait_for second_has server01 || fail "the second does not adopt server01"
 rm -f "$work/nodes/server01.ok"
-wait_for 60 one_is_blocked || fail "neither controller is blocked"
-wait_for 60 one_serves || fail "nobody serves, or both do"
+wait_for one_is_blocked || fail "neither controller is blocked"
+wait_for one_serves || fail "nobody serves, or both do"
 passed=$((passed + 1))
 echo "$passed passed, 0 failed"

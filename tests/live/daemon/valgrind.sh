@@ -16,8 +16,8 @@ LAB_UNDER=(env BATON_SLOWED=50 LD_PRELOAD="$LAB_BUILD/tests/live/libstep_clock.s
 lab_guard timeout=5 fall=2 deadline=30 status_deadline=10 failback=false fence=hook heartbeat=2
 
 lab_power_off server01
-require "server02 takes over" wait_for 90 lab_is_active server02
+require "server02 takes over" wait_for lab_is_active server02
 lab_boot server01
-require "server01 is ready again" wait_for 90 lab_all_well server02
-check "server01 gets the service back" wait_for 60 lab_baton failback mail --wait # a remediation may still be running
+require "server01 is ready again" wait_for lab_all_well server02
+check "server01 gets the service back" wait_for lab_baton failback mail --wait # a remediation may still be running
 check "valgrind reports no error when batond exits" lab_stop_batond

@@ -75,7 +75,7 @@ fails "${ci[@]}" && says 'there is no .*redis.lua'
 
 revert
 start_daemon batond.log
-wait_for 30 is_idle || fail "batond does not start"
+wait_for is_idle || fail "batond does not start"
 passes baton validate baton.xml && says 'change no group'
 sed -i 's,</resources>,<unit name="cron.service"/>&,' baton.xml
 passes baton validate baton.xml && says '\+ unit cron.service'

@@ -20,7 +20,7 @@ sed -i "s,<unit name='worker.service'/>,," "$config"
 require "a reload removes a unit" lab_baton reload
 require "the group moves" lab_ask lab_baton failover --wait
 for host in server01 server02; do
-    check "$host releases the removed unit" wait_for 30 is_released $host
+    check "$host releases the removed unit" wait_for is_released $host
     check "... and disables it" not on $host 'systemctl is-enabled worker'
 done
 check "the umbrella reloads the new owner's cluster" on server02 'systemctl reload postgresql'
@@ -33,4 +33,4 @@ lab_power_off server01 && lab_boot server01
 check "the standby's cluster does not" not starts_at_boot server01
 check "... and has not started" not on server01 "systemctl is-system-running --wait || :; systemctl is-active $unit"
 lab_start_batond
-check "a cluster that is guarded again starts with its umbrella again" wait_for 30 starts_at_boot server01
+check "a cluster that is guarded again starts with its umbrella again" wait_for starts_at_boot server01

@@ -11,6 +11,6 @@ on server01 'systemd-run --quiet --unit shell --service-type=exec sh -c "cd /srv
 
 check "the move is cancelled" lab_ask not lab_baton failover --wait
 check "the message names the process" output_has '(sleep)'
-check "server01 serves again" settles_on server01 15
+check "server01 serves again" timed 15 "a service with a busy mount is restarted" settles_on server01
 on server01 'systemctl stop shell'
 check "without that process, the move works" lab_ask lab_baton failover --wait

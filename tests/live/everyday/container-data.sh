@@ -14,7 +14,7 @@ passes() { observe && lab_status '.data.observed and .data.finding == null'; }
 set_options() {
     lab_baton stop "$LAB_GROUP" &&
         lab_each on "sed -i 's,\(--syslog-ident server0.\).*,\1 $1,' /opt/app/docker-compose.yml" &&
-        lab_baton start "$LAB_GROUP" && lab_await_write 30 && wait_for 30 lab_is_active server01
+        lab_baton start "$LAB_GROUP" && lab_await_write && wait_for lab_is_active server01
 }
 install_unit() {
     printf '%s\n' '[Service]' Type=oneshot RemainAfterExit=yes WorkingDirectory=/opt/app "ExecStart=$runtime-compose up -d" \

@@ -22,7 +22,7 @@ count_sessions() { # PORT
 }
 has_session() { count_sessions 6379 | grep -E '^open=[1-9].* answered=[0-9] '; }
 lab_exec client bash -c "exec 3<>/dev/tcp/$LAB_FLOATING/6379; while echo PING >&3; do read -r <&3; sleep 0.5; done" &
-check "a session in the container's network is counted" wait_for 30 has_session
+check "a session in the container's network is counted" wait_for has_session
 check "... but not for a port that the container does not publish" not count_sessions 6380
 SCRIPT_SETTINGS='setsid() { return 137; }' check "a runtime that is too slow is reported" eval 'count_sessions 6379 | grep -x blind=1'
 SCRIPT_SETTINGS='nsenter() { return 1; }' check "a network that can't be entered gives no count" not count_sessions 6379
@@ -35,7 +35,7 @@ if [ "$runtime" = docker ]; then
         not wait_for 12 lab_log_has "restart in place"'
 fi
 on server01 "$runtime kill \$($runtime ps -q)" >/dev/null
-check "a killed container is started again" wait_for 40 lab_log_has 'restart in place done'
+check "a killed container is started again" wait_for lab_log_has 'restart in place done'
 settles_on server01
 require "the project moves" lab_baton failover --wait
 check "the old node has no containers" on server01 "! $runtime ps -aq | grep ."
@@ -51,7 +51,7 @@ lab_each install_unit
 guard_resources "<unit name='app.service' port='6379'/>"
 check "preflight finds a restart policy behind a plain unit" autostart_fails server01
 lab_by_hand server02 "$runtime" run -d -p 6379:6379 -v "$LAB_SHARE/redis:/data" localhost/app /usr/bin/redis-server >/dev/null
-check "a container that mounts the data on the standby is killed" wait_for 30 on server02 "! $runtime ps -q | grep ."
+check "a container that mounts the data on the standby is killed" wait_for on server02 "! $runtime ps -q | grep ."
 check "all is well" settles_on server01
 
 start_over
@@ -60,4 +60,4 @@ create server01 && create server02 --restart=always
 guard_resources "<container name='db' runtime='$runtime' port='6379'/>"
 check "preflight finds the restart policy of a container" autostart_fails server02
 lab_power_off server01
-require "the container fails over" wait_for 60 lab_is_active server02
+require "the container fails over" wait_for lab_is_active server02

@@ -10,7 +10,7 @@ survives_cut() { # NAME
     require "$1: batond starts" lab_start_batond
     require "$1: server01 serves" settles_on server01
     lab_cut server01 controller
-    check "$1: the cut is noticed" wait_for 20 lab_headline_has 'not the controller'
+    check "$1: the cut is noticed" wait_for lab_headline_has 'not the controller'
     check "$1: nothing moves" not wait_for 12 not has_not_intervened
     lab_reconnect
     require "$1: all is well again" settles_on server01

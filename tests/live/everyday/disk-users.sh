@@ -37,7 +37,7 @@ mkdir -p "$LAB_DIR/seed"
 lab_make_loop_disk "$LAB_DIR/seed" && lab_each lab_add_loop_disk /dev/sdx || lab_broken "there is no loop device"
 on_both 'mkdir /srv/disk; systemctl daemon-reload'
 on server01 'mount /dev/sdx /srv/disk; systemctl start indexer store metrics nginx'
-wait_for 30 get "http://$(lab_address server01):9100/" >/dev/null
+wait_for get "http://$(lab_address server01):9100/" >/dev/null
 
 disk=(--device /dev/sdx --unit nginx)
 check "one server's word moves no unit" not new --dry-run "${disk[@]}"
@@ -51,10 +51,10 @@ check "... and runs it" lab_log_has 'moved to server02 and back'
 on server01 'systemctl start backup'
 check "another user of the disk fails preflight" not asks preflight
 check "... by its name" has_said 'a move would kill backup.service'
-check "... the standby is not ready" wait_for 60 has_problem 'would kill backup.service'
+check "... the standby is not ready" wait_for has_problem 'would kill backup.service'
 check "... and a drill is refused" not asks drill --wait
 require "the finding is accepted" edit 's,</policy>,<set name="accepted" value="backup.service"/>&,'
-check "... and the standby is ready" wait_for 60 is_ok
+check "... and the standby is ready" wait_for is_ok
 check "a move succeeds" lab_baton failover --wait
 check "... the log names what the unmount has killed" lab_log_has 'kills backup.service'
 asks history shop "$(lab_baton history --incidents --json | jq '[.incidents[].id] | max')"
@@ -63,5 +63,5 @@ check "... and the server's journal" on server01 'journalctl -t baton | grep "ki
 check "... but none of the group's units" not lab_log_has 'kills.*\(store\|indexer\)'
 
 on server02 '! head -c 2G /dev/zero >/srv/disk/filler 2>/dev/null'
-check "a full disk causes a warning" wait_for 60 has_problem 'the disk of /srv/disk is full'
+check "a full disk causes a warning" wait_for has_problem 'the disk of /srv/disk is full'
 check "... and no move" lab_status '.active_node == "server02"'

@@ -26,9 +26,9 @@ on_both 'mkdir -p /opt/site/keys /var/lib/site; uname -n | tee /opt/site/index.h
     echo key >/opt/site/keys/key; chown -R nobody /opt/site/keys; systemctl daemon-reload'
 on server01 'systemctl start site'
 on server02 'echo old >/opt/site/theme'
-wait_for 30 get "http://$(lab_address server01)/" >/dev/null
+wait_for get "http://$(lab_address server01)/" >/dev/null
 require "a service is guarded" new --unit site --port 80 --no-observe
-check "its standby is untested" wait_for 30 lab_headline_has 'server02 is ready, but untested.*baton drill shop'
+check "its standby is untested" wait_for lab_headline_has 'server02 is ready, but untested.*baton drill shop'
 check "... which is no alarm" lab_baton check
 
 check "the first drill fails" not drill
@@ -44,7 +44,7 @@ check "... and the file that differs" has_said '/opt/site/theme: the content dif
 on server02 'uname -n >/opt/site/theme'
 ip netns exec server02 nft 'table inet site { chain input { type filter hook input priority 0; tcp dport 81 reject; }; }'
 edit 's,</policy>,<set name="accepted" value="/var/lib/site"/>&,'
-check "with both settled, the standby is ready" wait_for 60 is_ok
+check "with both settled, the standby is ready" wait_for is_ok
 check "the second drill fails" not drill
 check "... at a closed port" has_said 'port 81 did not answer at the floating address on server02'
 check "... and has moved back" is_served_by server01
@@ -65,13 +65,13 @@ check "... and no link is followed as root" not grep -F '(root' "$LAB_DIR/said"
 on server02 'rm /opt/site/keys/key; echo key >/opt/site/keys/key'
 on_both 'echo Nice=1 >>/etc/systemd/system/site.service; systemctl daemon-reload'
 preflight
-check "after a change of the software it is untested again" wait_for 30 lab_headline_has 'ready, but untested'
+check "after a change of the software it is untested again" wait_for lab_headline_has 'ready, but untested'
 lab_baton drill >/dev/null
 has_tracer() { on server01 'test -e /run/baton-drill-shop'; }
-require "another drill observes" wait_for 20 has_tracer
+require "another drill observes" wait_for has_tracer
 check "... as the status says" eval 'lab_baton status | grep "drill.*under way"'
 lab_on server03 systemctl restart batond
-check "without batond, the tracer ends by itself" wait_for 60 not has_tracer
+check "without batond, the tracer ends by itself" wait_for not has_tracer
 require "the group is removed" lab_baton remove shop --yes
 on_both "systemctl stop site; ip address flush to $LAB_FLOATING; mkdir -p /srv/disk /var/www/html"
 
@@ -83,6 +83,6 @@ require "a site on a bind mount is guarded" new --shape disk --device /dev/sdx -
 check "a drill fails" not drill
 check "... and names the site" has_said '/var/www/html/index.html is only on server01'
 edit 's,</ocf>,&<ocf name="html" agent="Filesystem"><set name="device" value="/srv/disk/html"/><set name="directory" value="/var/www/html"/><set name="fstype" value="none"/><set name="options" value="bind"/></ocf>,'
-check "as a resource, the mount is no finding" wait_for 60 is_ok
+check "as a resource, the mount is no finding" wait_for is_ok
 check "... and moves" lab_baton failover --wait
-check "... with the site" wait_for 30 is_served_by disk
+check "... with the site" wait_for is_served_by disk

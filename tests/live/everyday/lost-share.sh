@@ -9,8 +9,8 @@ extend_unit server02 '[Unit]' Wants=needed.service After=needed.service
 lab_guard
 lab_event asked
 lab_baton failover >/dev/null
-require "the start is queued" wait_for 30 on server02 'systemctl list-jobs | grep records.service'
+require "the start is queued" wait_for on server02 'systemctl list-jobs | grep records.service'
 lab_event asked-end
 on server02 "mount -t tmpfs -o ro none $LAB_SHARE"
-check "server01 serves again within a minute" lab_await_write 55
+check "server01 serves again" timed 55 "a start without the share is given up" lab_await_write
 check "the log names the requirement" lab_log_has 'the requirement share has failed on server02'

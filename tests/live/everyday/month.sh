@@ -31,7 +31,7 @@ hot-mail)
     lab_up mail
     lab_configure
     require "batond starts" lab_start_batond
-    require "server01 serves" settles_on server01 90
+    require "server01 serves" settles_on server01
     ;;
 docker) compose_up docker && guard_resources "<compose directory='/opt/app' port='6379'/>" ;;
 esac
@@ -69,10 +69,10 @@ is_calm() {
 RANDOM=$seed plan=()
 for ((i = 0; i < ${3:-67}; i++)); do plan+=("${events[RANDOM % ${#events[@]}]} server0$((1 + RANDOM % 2)) $((1 + RANDOM % 3))"); done
 for event in "${plan[@]}"; do
-    require "all is well before: $event" wait_for 60 is_calm
+    require "all is well before: $event" wait_for is_calm
     # shellcheck disable=SC2086  # a command with arguments
     require "$event" $event
-    require "the client writes after: $event" lab_await_write 15
+    require "the client writes after: $event" lab_await_write
     require "Baton has not intervened after: $event" has_not_intervened
 done
-check "all is well in the end" wait_for 60 is_calm
+check "all is well in the end" wait_for is_calm

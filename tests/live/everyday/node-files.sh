@@ -23,35 +23,35 @@ check "a read-only /etc is guarded until the next boot" start_is_skipped server0
 check "... so its unit must not be enabled" grep '^autostart server02 fail' <(lab_preflight)
 # An idle standby notices a reload within 20 s: UNCONFIRMED_MAX in status_cache.lua.
 on server02 "umount $units; systemctl daemon-reload"
-require "with a read-only /usr, the drop-in is in /etc" wait_for 30 has_only_drop_in server02 /etc
+require "with a read-only /usr, the drop-in is in /etc" wait_for has_only_drop_in server02 /etc
 on server02 'umount -l /usr; systemctl daemon-reload'
-require "a writable /usr gets the drop-in" wait_for 30 has_only_drop_in server02 /usr/local/lib
+require "a writable /usr gets the drop-in" wait_for has_only_drop_in server02 /usr/local/lib
 on server02 'mount --bind /usr/local /usr/local; systemctl daemon-reload'
-check "a /usr/local that a boot mounts too late does not" wait_for 30 has_only_drop_in server02 /etc
+check "a /usr/local that a boot mounts too late does not" wait_for has_only_drop_in server02 /etc
 on server02 'umount /usr/local; systemctl daemon-reload'
-require "... until it is a directory again" wait_for 30 has_only_drop_in server02 /usr/local/lib
+require "... until it is a directory again" wait_for has_only_drop_in server02 /usr/local/lib
 
 for file in $drop_in $units/baton-mail-shutdown.service /usr/local/sbin/baton-node /etc/baton-node /run/baton-permit/mail; do
     on server01 "rm -r $file"
-    check "$file is restored" wait_for 20 on server01 "test -e $file"
+    check "$file is restored" wait_for on server01 "test -e $file"
 done
 lab_permit server02
-check "a standby loses a permit" wait_for 20 not has_permit server02
+check "a standby loses a permit" wait_for not has_permit server02
 printf '[Unit]\nPartOf=records.service\n[Service]\nExecStart=sleep 600\n' | lab_write server02 $units/worker@.service
 on server02 'systemctl daemon-reload'
-check "a new template is guarded" wait_for 20 on server02 "test -e $DROP_INS/worker@.service.d/${drop_in##*/}"
+check "a new template is guarded" wait_for on server02 "test -e $DROP_INS/worker@.service.d/${drop_in##*/}"
 check "... with its instances" on server02 'systemctl start worker@a; ! systemctl is-active worker@a'
 check "Baton has not touched the service" started_once
 
 lab_stop_batond
 lab_power_off server02 && lab_boot server02
-check "the shutdown unit runs from the boot on" wait_for 10 on server02 'systemctl is-active baton-mail-shutdown'
+check "the shutdown unit runs from the boot on" wait_for on server02 'systemctl is-active baton-mail-shutdown'
 check "... and outlives systemctl isolate" on server02 'systemctl show -p IgnoreOnIsolate baton-mail-shutdown | grep =yes'
 check "the rescue refuses while the address answers" on server02 'baton-node rescue mail 2>&1 | grep "still answers"'
 check "... and takes no permit" not has_permit server02
 lab_power_off server01
 check "the rescue starts the group" on server02 'baton-node rescue mail'
-check "the clients are back" wait_for 5 lab_served_by server02
+check "the clients are back" wait_for lab_served_by server02
 since=$EPOCHREALTIME
 lab_boot server01 && lab_start_batond
 require "Baton adopts server02" settles_on server02
@@ -60,12 +60,12 @@ check "... without an interruption" lab_untouched_since "$since"
 # A UPS shuts down server02, and then server01 while that starts the service. There is no fence.
 extend_unit server01 Environment=RECOVERY=6
 on server02 'systemctl --no-block exit'
-require "server01 begins to start" wait_for 30 has_permit server01
+require "server01 begins to start" wait_for has_permit server01
 on server01 'systemctl --no-block exit'
-for host in server02 server01; do wait_for 100 systemd_is_empty $host && lab_power_off $host; done
+for host in server02 server01; do wait_for systemd_is_empty $host && lab_power_off $host; done
 lab_stop_batond
 lab_boot server02 && lab_start_batond
-require "server02 serves while server01 stays off" wait_for 50 lab_is_active server02
+require "server02 serves while server01 stays off" wait_for lab_is_active server02
 
 lab_stop_batond
 lab_boot server01

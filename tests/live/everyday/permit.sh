@@ -28,11 +28,11 @@ by_package() { on "$1" 'dpkg --admindir=/opt/dpkg --install /opt/records.deb'; }
 by_boot() { lab_power_off "$1" && lab_boot "$1"; }
 
 starts_nothing() { lab_on_disk "$2" rm -f opt/started && "by_$1" "$2" && on "$2" 'test ! -e /opt/started'; } # WAY SERVER
-restarts() { on "$2" 'rm -f /opt/started' && "$1" "$2" && wait_for 10 on "$2" 'test -e /opt/started' && lab_await_write 20; }
+restarts() { on "$2" 'rm -f /opt/started' && "$1" "$2" && wait_for on "$2" 'test -e /opt/started' && lab_await_write; }
 
 move_by_hand() { # FROM TO
     on "$1" "systemctl stop records; ip address del $LAB_FLOATING/24 dev $LAB_INTERFACE" &&
-        wait_for 20 lab_headline_has DOWN && on "$2" 'baton-node rescue mail' && wait_for 20 lab_served_by "$2"
+        wait_for lab_headline_has DOWN && on "$2" 'baton-node rescue mail' && wait_for lab_served_by "$2"
 }
 
 try_ways() { # STATE OTHER [OWNER]
@@ -114,7 +114,7 @@ runs_companions() { ! on "$1" "systemctl is-active $(list_companions yes) milter
 lab_each install_ways
 install_members server02
 lab_guard fence=hook failback=false
-require "the drop-ins are installed" wait_for 60 lab_headline_has 'server02 is ready'
+require "the drop-ins are installed" wait_for lab_headline_has 'server02 is ready'
 try_ways running server02 server01
 require "all is well" settles_on server01
 
@@ -122,7 +122,7 @@ require "the group is paused" lab_baton pause
 try_ways paused server02 server01
 check "paused: Restart= works" restarts lab_kill_service server01
 require "paused: a person moves the service" move_by_hand server01 server02
-check "paused: the old node loses its permit" wait_for 20 not has_permit server01
+check "paused: the old node loses its permit" wait_for not has_permit server01
 check "paused: the old node starts nothing" starts_nothing hand server01
 check "paused: the new node restarts" restarts by_hand server02
 require "paused: the person moves the service back" move_by_hand server02 server01
@@ -133,16 +133,16 @@ require "the group stops" lab_baton stop
 try_ways stopped server01
 check "stopped: the standby starts nothing either" starts_nothing hand server02
 require "the group starts" lab_baton start
-require "both servers are ready" wait_for 60 lab_status 'all(.nodes[]; .healthy == "yes")'
+require "both servers are ready" wait_for lab_status 'all(.nodes[]; .healthy == "yes")'
 
 require "a maintenance begins" lab_baton maintenance server01 --reason test
-require "server02 serves" wait_for 60 lab_is_active server02
+require "server02 serves" wait_for lab_is_active server02
 try_ways maintenance server01 server02
 lab_baton maintenance server01 --end >/dev/null
 require "all is well" settles_on server02
 
 lab_cut server02
-require "server01 takes over" wait_for 60 lab_is_active server01
+require "server01 takes over" wait_for lab_is_active server01
 check "fenced: server02 starts nothing at its first boot" starts_nothing boot server02
 try_ways fenced server02 server01
 lab_reconnect
@@ -152,17 +152,17 @@ config=$LAB_DIR/controller/baton.xml
 check "units that nobody uses are not named" not print_advice
 lab_each install_companions
 require "the group restarts" lab_baton restart
-check "the status names the companions that stay stopped" wait_for 30 names_companions print_advice
+check "the status names the companions that stay stopped" wait_for names_companions print_advice
 check "so does preflight" names_companions lab_baton preflight --config "$config"
 sed -i "s,</resources>,$(print_advice | grep -o '<unit.*/>')&," "$config"
 require "the advised lines are added" lab_baton reload
-check "... and the companions run" wait_for 30 runs_companions server01
+check "... and the companions run" wait_for runs_companions server01
 
 lab_stop_batond
 sed -i 's/group name="mail"/group name="renamed"/' "$config"
 LAB_GROUP=renamed
 lab_start_batond
-require "a renamed group is ready" wait_for 60 lab_headline_has 'server02 is ready'
+require "a renamed group is ready" wait_for lab_headline_has 'server02 is ready'
 check "... and its standby's unit is enabled" on server02 'systemctl is-enabled records'
 require "the group moves" lab_baton failover --wait
 check "... with its companions" runs_companions server02

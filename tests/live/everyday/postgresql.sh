@@ -8,7 +8,7 @@ postgresql_up
 lab_guard fence=hook upgrade_wait=40
 unit=${SERVICE_UNITS[0]}
 
-require "the standby is guarded" wait_for 20 is_barred server02
+require "the standby is guarded" wait_for is_barred server02
 await_files server02
 check "a restart on the standby starts nothing" start_is_skipped server02
 check "systemctl status says why" on server02 "systemctl status --full $unit | grep 'ConditionPathExists=/run/baton-permit'"
@@ -21,20 +21,22 @@ check "nor does a reboot" start_is_skipped server02
 
 for round in 1 2; do
     check "upgrade $round on the active node succeeds" lab_ask install_debs server01 postgresql
-    require "server01 serves again" settles_on server01 15
+    require "server01 serves again" timed 15 "PostgreSQL serves after a restart or upgrade" settles_on server01
 done
 check "the new program runs" on server01 "! readlink /proc/\$(cat /run/postgresql/*-lab.pid)/exe | grep deleted"
 
 # apt holds this lock while it waits for an answer.
 lab_on server01 systemd-run --quiet python3 -c 'import fcntl, os, signal
 fcntl.lockf(lock := open("/var/lib/dpkg/lock-frontend", "w"), fcntl.LOCK_EX); os.mkdir("/run/locked"); signal.pause()'
-wait_for 10 on server01 'test -d /run/locked'
+wait_for on server01 'test -d /run/locked'
 lab_ask on server01 "systemctl stop $unit"
-check "the status says that Baton waits" wait_for 15 lab_headline_has 'package upgrade.*up to 40 s'
-require "the wait has a bound" settles_on server01 55
+check "the status says that Baton waits" wait_for lab_headline_has 'package upgrade.*up to 40 s'
+require "the wait has a bound" timed 55 "a stop during an endless upgrade is repaired" settles_on server01
 check "no restart attempt was used" has_not_intervened
+waits=$(lab_log_has 'package upgrade')
 lab_ask lab_kill_service server01
-check "a crash during an upgrade is not waited for" wait_for 15 lab_log_has 'restart in place done'
+check "a crash during an upgrade is repaired" wait_for lab_log_has 'restart in place done'
+check "... without a wait" still_prints "$waits" lab_log_has 'package upgrade'
 require "server01 serves after the crash" settles_on server01
 
 require "the service moves" lab_ask lab_baton failover --wait

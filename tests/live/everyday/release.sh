@@ -22,7 +22,7 @@ is_handed_back() {
 add_group() {
     lab_group_xml | sed 's,="id",="../id",; s,="known_,="../known_,' | install -D -m 644 /dev/stdin "$config/conf.d/mail.xml"
     require "batond starts with the group" lab_start_batond
-    require "the nodes get their files" eval 'settles_on server01 && wait_for 20 has_drop_in server02'
+    require "the nodes get their files" eval 'settles_on server01 && wait_for has_drop_in server02'
     instance=$(on server01 'systemctl show -p InvocationID records')
 }
 
@@ -30,7 +30,7 @@ add_group
 lab_stop_batond
 rm "$config/conf.d/mail.xml"
 LAB_GROUP=other require "batond starts without the running group" lab_start_batond
-require "it releases the nodes" wait_for 60 lab_log_has 'ready: 1 group'
+require "it releases the nodes" wait_for lab_log_has 'ready: 1 group'
 check "the standby is released first" test "$(cleaned_at server02)" -lt "$(cleaned_at server01)"
 check "the service runs on, and starts at boot on its owner" is_handed_back
 lab_stop_batond

@@ -10,7 +10,7 @@ lab_guard "${LAB_QUICK[@]}" fence=hook
 
 # After SIGTERM it would go on writing.
 lab_by_hand server02 sh -c "SHUTDOWN=600 $START_DAEMON; sleep 1"
-check "the second instance is killed" wait_for 20 not on server02 'pgrep record-server'
+check "the second instance is killed" wait_for not on server02 'pgrep record-server'
 require "server02 is ready again" settles_on server01
 check "the stop command has not reached the data" not lab_on_share test -e stopped
 check "nothing was fenced" not grep ' off ' "$LAB_DIR/evidence/events"

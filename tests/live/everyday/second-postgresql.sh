@@ -13,7 +13,7 @@ second_is_killed() { # COMMAND
     on server02 "rm -f /var/log/postgresql/*lab.log $data/postmaster.pid"
     lab_by_hand server02 sh -c "$1" </dev/null &>/dev/null
     require "a second instance has started" on server02 'grep "listening on" /var/log/postgresql/*lab.log'
-    check "it is ended" wait_for 30 not on server02 'pgrep -u postgres'
+    check "it is ended" wait_for not on server02 'pgrep -u postgres'
     require "server02 is ready again" settles_on server01
     check "it was not shut down in order" not on server02 'grep -E "shutdown request|is shut down" /var/log/postgresql/*lab.log'
     check "the lock file is not deleted" lab_on_share test -e postgresql/postmaster.pid
@@ -32,7 +32,7 @@ check "Baton has left the first instance alone" has_not_intervened
 lab_baton pause >/dev/null
 lab_ask on server01 "systemctl stop $unit; $by_hand start" &>/dev/null
 lab_baton resume >/dev/null
-check "on the owner, an instance outside its unit gets a warning" wait_for 30 lab_headline_has 'runs on server01.*outside its unit'
+check "on the owner, an instance outside its unit gets a warning" wait_for lab_headline_has 'runs on server01.*outside its unit'
 check "it is left running" has_not_intervened
 LAB_BATON_SECONDS=40 require "it moves, although a client is connected" lab_ask lab_baton failover --wait
 check "server02 can write to the data" settles_on server02

@@ -14,14 +14,14 @@ has_no_outage() { lab_baton history --incidents --json | jq -e 'all(.incidents[]
 check_warns() { lab_baton check; [ $? = 1 ]; }
 
 write_dd 'sleep 15'
-check "the status names the slow disk" wait_for 60 warns_of disk
-check "... and the slow share" wait_for 60 warns_of share
+check "the status names the slow disk" wait_for warns_of disk
+check "... and the slow share" wait_for warns_of share
 check "baton check warns" check_warns
 check "the service stays" not wait_for 45 not has_not_intervened
 write_dd :
-check "the warnings end" wait_for 60 lab_status 'all(.problems[]; .severity == "advice")'
+check "the warnings end" wait_for lab_status 'all(.problems[]; .severity == "advice")'
 check "the history has no outage" has_no_outage
 
 lab_event asked
 write_dd 'case $* in *fsync*) echo "dd: Input/output error" >&2 && exit 1 ;; esac'
-check "an error of the disk moves the service" wait_for 90 lab_is_active server02
+check "an error of the disk moves the service" wait_for lab_is_active server02

@@ -18,10 +18,10 @@ awaits_next_year() { on "$1" 'systemctl show -p SubState invoices.timer | grep -
 
 date_last_run server02
 require "the service moves" lab_ask lab_baton failover --wait
-check "the timer waits on server02" wait_for 10 awaits_next_year server02
+check "the timer waits on server02" wait_for awaits_next_year server02
 check "server02 has not repeated the job" on server02 'test ! -e /opt/invoiced'
 
 require "the group stops" lab_ask lab_baton stop --reason test
 date_last_run server02
 require "the group starts" lab_ask lab_baton start
-check "server02 makes up for a job that nobody has run" wait_for 20 on server02 'test -e /opt/invoiced'
+check "server02 makes up for a job that nobody has run" wait_for on server02 'test -e /opt/invoiced'

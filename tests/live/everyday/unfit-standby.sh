@@ -23,18 +23,18 @@ check "with the port open, it is" lab_baton preflight
 lab_on server03 systemctl stop batond
 on server02 "ip link set $card down; ip link set $card name early0"
 lab_on server03 systemctl start batond
-require "an interface is down, under its first name" wait_for 30 has_problem early0
+require "an interface is down, under its first name" wait_for has_problem early0
 on server02 "ip link set early0 name $card; ip link set $card up"
-check "under its final name, the standby is ready" wait_for 60 is_ok
+check "under its final name, the standby is ready" wait_for is_ok
 check "... and takes over" lab_baton failover --wait
 
 route="ip route replace 192.0.2.9 dev $card src $LAB_FLOATING"
 lab_on server03 sed -i "s,</policy>,<set name=\"on_gain\" value=\"$route\"/>&," /etc/baton/baton.xml
 has_route() { on server02 'ip route | grep 192.0.2.9'; }
 lab_baton reload >/dev/null
-require "on_gain adds a route from the floating address" wait_for 20 has_route
+require "on_gain adds a route from the floating address" wait_for has_route
 require "the service restarts" lab_baton restart
-check "... and again after a restart" wait_for 20 has_route
+check "... and again after a restart" wait_for has_route
 require "the group is removed" lab_baton remove shop --yes
 
 on_both "ip address flush to $LAB_FLOATING; install -d -o postgres /var/log/postgresql

@@ -19,7 +19,7 @@ check "the history has the outage" output_has "clients had no answer for"
 has_rows() { lab_baton history --incidents --json | jq -e "[.incidents[] | select(.ended_ms)] | $1"; }
 check "the start and the drill are two rows" has_rows 'map(.kind) == ["planned", "planned"]'
 check "the service is killed" mail_signal KILL server01
-check "the outage is the third row" wait_for 60 has_rows 'length == 3 and .[2].kind == "failure" and .[2].outage_ms > 0'
+check "the outage is the third row" wait_for has_rows 'length == 3 and .[2].kind == "failure" and .[2].outage_ms > 0'
 lab_baton history
 check "the row can be opened" lab_baton history mail 3
 check "... to its steps" output_has "clients are served"

@@ -18,13 +18,13 @@ is_request_held() {
 
 hold_request() {
     lab_on server02 sh -c 'rm -f /run/delay/*; touch /run/delay/on'
-    require "the request to add the address is delayed" wait_for 60 is_request_held
-    require "server01 serves again" wait_for 60 lab_has_standbys server01
+    require "the request to add the address is delayed" wait_for is_request_held
+    require "server01 serves again" wait_for lab_has_standbys server01
 }
 
 deliver_request() { # EXPECTED_STATUS
     lab_on server02 rm /run/delay/on
-    require "server02 answers the request" wait_for 30 lab_on server02 grep ' end ' /run/delay/response
+    require "server02 answers the request" wait_for lab_on server02 grep ' end ' /run/delay/response
     check "... and refuses it as $1" lab_on server02 grep " end $1 " /run/delay/response
     check "server02 never had the address" not grep "server02 $LAB_FLOATING up" "$LAB_DIR/evidence/presence"
 }

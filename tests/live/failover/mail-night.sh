@@ -194,7 +194,7 @@ heal() {
     local server
     if [ "$LAB_LEVEL" = kernel ]; then
         lab_reconnect
-        wait_for 150 is_up files && on files 'rm -rf /filler'
+        wait_for is_up files && on files 'rm -rf /filler'
     else
         mount -o remount,size=1G "$LAB_DIR/share" && rm -f "$LAB_DIR"/share/.down*
         backends_heal_database
@@ -202,7 +202,7 @@ heal() {
             lab_free_disk "$server" && lab_plug_cable "$server" clients && lab_plug_cable "$server" management
         done
     fi
-    wait_for 150 lab_each is_up
+    wait_for lab_each is_up
     lab_parallel "${LAB_NODES[*]}" heal_node
 }
 
@@ -244,9 +244,9 @@ nemesis_end_round() { # DESCRIPTION
         check "the full service has kept its sessions ($what)" has_kept_sessions
     fi
     lab_event share-fault-end && lab_event by-hand-end server01 && lab_event by-hand-end server02
-    require "no mail is lost or bounced ($what)" lab_nothing_lost
+    require "no mail is lost or bounced ($what)" promise lab_nothing_lost
     check "no mail is refused for good, and no mailbox shrinks ($what)" judge_anew mail
-    check "no two servers serve ($what)" judge_anew two
+    check "no two servers serve ($what)" promise judge_anew two
     check "each headline is true ($what)" judge_anew headlines
 }
 
@@ -315,8 +315,8 @@ else
     require "baton new" lab_ask run_wizard --mail-policy hot --fence arp
 fi
 lab_event by-hand-end server01 && lab_event by-hand-end server02
-require "the client is served" wait_for 60 has_returned 0
-require "the standby is healthy" wait_for 60 is_settled
+require "the client is served" wait_for has_returned 0
+require "the standby is healthy" wait_for is_settled
 
 echo "to repeat: $0 $1 $2 $SEED"
 nemesis_rounds "$SEED" "${4:-${BATON_TEST_SECONDS:-600}}"

@@ -36,12 +36,12 @@ both on 'printf "%s\n" "service auth {" "unix_listener /var/spool/postfix/privat
     postconf -e smtpd_sasl_auth_enable=yes smtpd_sasl_type=dovecot smtpd_sasl_path=private/auth local_recipient_maps=
     systemctl restart dovecot postfix' || lab_broken "can't configure the logins"
 both send client before
-require "each server has a queued mail" wait_for 30 both has_deferred 1
+require "each server has a queued mail" wait_for both has_deferred 1
 
 require "baton new" lab_ask tutorial_answer_wizard --mail-policy cold --fence none
 check "the queue is on the share" both on 'postconf -h queue_directory | grep -x /srv/mail/postfix-queue'
-check "... with the mail of both servers" wait_for 30 on server01 'postqueue -f; postqueue -p | grep "in 2 Requests"'
-require "the standby is ready" wait_for 60 is_settled server01
+check "... with the mail of both servers" wait_for on server01 'postqueue -f; postqueue -p | grep "in 2 Requests"'
+require "the standby is ready" wait_for is_settled server01
 check "a move is not held up" lab_baton failover mail --wait
 check "... and takes the mail along" on server02 'postqueue -p | grep "in 2 Requests"'
 check "... and Postfix reaches Dovecot's socket" can_log_in
@@ -54,31 +54,31 @@ replace_server() {
 }
 unshare_queue server01
 check "baton replace" replace_server
-check "... lets the server use the shared queue" wait_for 60 lab_baton failback mail --wait
+check "... lets the server use the shared queue" wait_for lab_baton failback mail --wait
 check "... with its mail" on server01 'postqueue -p | grep "in 2 Requests"'
 check "... and Dovecot's socket" can_log_in
-require "the service moves again" wait_for 60 lab_baton failover mail --wait
+require "the service moves again" wait_for lab_baton failover mail --wait
 
 require "the group stops" lab_baton stop mail
 both unshare_queue
 require "... and starts with local queues" lab_baton start mail
-require "... on server02" wait_for 60 is_settled server02
+require "... on server02" wait_for is_settled server02
 lab_on_share chmod 0 boxes/anna && send server02 anna locked
-check "mail that can't be stored is an alarm" wait_for 60 status_has 'Mail is stuck on server02.*Permission denied'
+check "mail that can't be stored is an alarm" wait_for status_has 'Mail is stuck on server02.*Permission denied'
 lab_on_share chmod 700 boxes/anna
 check "a planned move succeeds" lab_baton failback mail --wait
 check "... after it has delivered that mail" has_arrived locked
 
-require "the standby is ready again" wait_for 60 is_settled server01
-send server01 client after && wait_for 30 has_deferred server01 1
+require "the standby is ready again" wait_for is_settled server01
+send server01 client after && wait_for has_deferred server01 1
 check "mail that does not leave refuses a move" not lab_baton failover mail --wait
 check "... which says so" output_has '1 mail would stay in the stopped queue'
 
 lab_power_off server01
-check "a dead server's mail is named" wait_for 60 status_has 'Mail may wait on server01: its queue had 1 mail'
+check "a dead server's mail is named" wait_for status_has 'Mail may wait on server01: its queue had 1 mail'
 lab_on server03 systemctl restart batond
-check "... also after a restart of batond" wait_for 60 status_has 'Mail may wait on server01: its queue had 1 mail'
-require "server02 takes over" eval 'lab_baton confirm-stopped mail server01 --reason off && wait_for 60 is_active server02'
+check "... also after a restart of batond" wait_for status_has 'Mail may wait on server01: its queue had 1 mail'
+require "server02 takes over" eval 'lab_baton confirm-stopped mail server01 --reason off && wait_for is_active server02'
 check "baton remove plans" lab_baton remove server01 --dry-run
 check "... and names the mail" output_has 'MAIL MAY WAIT on server01'
-check "a message names it" wait_for 60 grep -rq 'Mail may wait' "$MAILBOX"
+check "a message names it" wait_for grep -rq 'Mail may wait' "$MAILBOX"

@@ -30,7 +30,7 @@ for event in maintenance maintenance-end; do
     chmod 755 "$work/hooks/$event.d/log"
 done
 start_daemon daemon.log
-wait_for 60 owner_is server01 || fail "server01 is not adopted"
+wait_for owner_is server01 || fail "server01 is not adopted"
 
 expect_output "there is no such date or time" maintenance files server02 --reason disks --until soon
 expect_output "give a time in the future" maintenance files server02 --reason disks --until 2020-01-01
@@ -39,11 +39,11 @@ expect_output "or --end alone" maintenance files server02 --end --until 2h
 expect_output "server02 is in maintenance until" maintenance files server02 --reason disks --until 2h
 until=$(server02 '.maintenance_until | sub("\\.[0-9]*"; "")')
 since=$(server02 .maintenance_since)
-wait_for 20 hook_ran "^maintenance server02 $until" || fail "no hook received the end time $until"
+wait_for hook_ran "^maintenance server02 $until" || fail "no hook received the end time $until"
 
 stop_daemon
 start_daemon again.log
-wait_for 60 owner_is server01 || fail "server01 is not adopted again"
+wait_for owner_is server01 || fail "server01 is not adopted again"
 [ "$(server02 .maintenance_since)" = "$since" ] || fail "the restart has changed the start time of the maintenance"
 expect_output "MAINTENANCE  server02 for .*, ends in (2 h at|1 h) .*disks" status --details
 expect_output "WARNING - files runs on server01. server02 is in maintenance for another .*'maintenance'=1" check
@@ -54,8 +54,8 @@ expect_output "^baton_node_maintenance_end_timestamp_seconds.*server02\"\} $(dat
 expect_output "server02 +.*until $until" history --events
 
 expect_output "server02 is in maintenance until" maintenance files server02 --until 3s
-wait_for 20 hook_ran "^maintenance-end server02" || fail "the maintenance does not expire"
-wait_for 20 is_standby || fail "server02 does not become a standby again"
+wait_for hook_ran "^maintenance-end server02" || fail "the maintenance does not expire"
+wait_for is_standby || fail "server02 does not become a standby again"
 expect_output '^baton_node_maintenance\{.*server02"\} 0' check --format prometheus
 expect_output "OK - .*'maintenance'=0" check
 echo "$passed passed"

@@ -16,6 +16,6 @@ lab_on server01 sh -ec 'echo 1 >/sys/fs/cgroup/system.slice/records.service/cgro
     for pid in $(grep -ls "^SSH_CONNECTION=\|^SUDO_USER=" -z /proc/[0-9]*/environ | cut -d/ -f3); do
         kill -STOP "$pid" || true
     done' || lab_broken "can't make server01 hang"
-check "server02 takes over" wait_for 80 lab_is_active server02
+check "server02 takes over" wait_for lab_is_active server02
 check "the log names the missing status as the reason" lab_log_has "no status for more than"
 check "server01 was fenced" lab_is_off server01

@@ -8,8 +8,8 @@ lab_up records
 printf '[Socket]\nListenStream=/run/records.sock\n' | lab_write server01 /etc/systemd/system/records.socket
 extend_unit server01 Sockets=records.socket
 lab_guard "${LAB_QUICK[@]}"
-lab_stop_batond && lab_start_batond && wait_for 60 lab_all_well server01 || lab_broken "can't restart batond"
+lab_stop_batond && lab_start_batond && wait_for lab_all_well server01 || lab_broken "can't restart batond"
 
 lab_on server01 systemctl --no-block poweroff
-check "server02 takes over" wait_for 40 lab_is_active server02
-check "server01 is not kept from shutting down" wait_for 20 not lab_on server01 systemctl is-active ssh
+check "server02 takes over" wait_for lab_is_active server02
+check "server01 is not kept from shutting down" wait_for not lab_on server01 systemctl is-active ssh

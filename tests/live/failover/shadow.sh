@@ -20,21 +20,21 @@ has_probed_again() { lab_status '.nodes[0].health_why | capture("service failed 
 
 lab_serve_on server01 && lab_configure "${LAB_QUICK[@]}" || exit 2
 require "batond starts" lab_start_batond --shadow
-require "batond sees that server01 serves" wait_for 60 lab_all_well server01
+require "batond sees that server01 serves" wait_for lab_all_well server01
 check "the status shows shadow mode" baton_prints status SHADOW
 
 lab_kill_service server01
-wait_for 10 grep "server01 port down" "$LAB_DIR/evidence/presence" && wait_for 10 lab_on server01 systemctl is-failed records
+wait_for grep "server01 port down" "$LAB_DIR/evidence/presence" && wait_for lab_on server01 systemctl is-failed records
 state >"$LAB_DIR/before"
-check "the history shows the failover that batond would have made" wait_for 30 baton_prints history 'would have failed over from server01 to server02'
+check "the history shows the failover that batond would have made" wait_for baton_prints history 'would have failed over from server01 to server02'
 check "the status shows the action that batond would have taken" baton_prints status 'takes no action; .* ago it would have'
-check "batond keeps probing" wait_for 30 has_probed_again
+check "batond keeps probing" wait_for has_probed_again
 check "nothing has changed on the servers" is_as_before
 check "an operator's command is refused" not lab_baton failover mail --to server02
 
 lab_on server01 ip address del "$LAB_FLOATING/24" dev $LAB_INTERFACE && lab_serve_on server02 &&
     lab_on client ip neighbour flush all || exit 2
-check "batond follows a manual move" wait_for 30 lab_is_active server02
+check "batond follows a manual move" wait_for lab_is_active server02
 check "the history says why" has_event 'another tool has moved the service'
 check "server02 is not reported as an unexpected instance" not has_event unexpected-instance
 check "batond has installed nothing" not lab_on server01 test -e /run/baton-mail-shutdown -o -e /etc/baton-node -o -e /run/baton-permit

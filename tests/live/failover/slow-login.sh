@@ -16,7 +16,7 @@ LAB_GROUP_XML='<readiness enabled="no"/>' # One readiness check opens a new logi
 lab_each delay_logins && lab_configure timeout=3 || lab_broken "can't prepare the servers"
 
 require "batond starts" lab_start_batond
-require "Baton starts the service" wait_for 60 serves_somewhere
+require "Baton starts the service" wait_for serves_somewhere
 check "Baton has logged in once on each server" lab_each logged_in_once
 check "a reload" lab_baton reload
 check "a planned move" lab_baton failover --wait

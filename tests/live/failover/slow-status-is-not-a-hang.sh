@@ -25,10 +25,10 @@ lab_configure_elements "${LAB_QUICK[@]}" fence=hook failback=false <<END
 </resources>
 END
 require "batond starts" lab_start_batond
-require "server01 is active" wait_for 60 lab_all_well server01
+require "server01 is active" wait_for lab_all_well server01
 lab_on server01 touch /run/slow
-require "the status is checked ten times" wait_for 120 is_decided
+require "the status is checked ten times" wait_for is_decided
 require "server01 was not fenced" not lab_is_off server01
 lab_on server01 rm /run/slow
-check "server01 is still active" wait_for 30 lab_is_active server01
+check "server01 is still active" wait_for lab_is_active server01
 check "it never counted as hung" not lab_log_has "no status for more than"

@@ -82,7 +82,7 @@ has_no_leaked_session() { # SERVER
         echo "the test finds no session on $1"
         return 1
     fi
-    wait_for 60 kill_used_sessions "$1"
+    wait_for kill_used_sessions "$1"
 }
 
 # batond closes a connection that has had no session for a minute, except for the oldest.
@@ -120,7 +120,7 @@ check "no probe is left out at the start" check_probe_rate
 faults=0 end=$((SECONDS + seconds)) warm=$((SECONDS + seconds / 5))
 while [ $SECONDS -lt $end ]; do
     inject_fault
-    require "all is well after fault $((++faults))" wait_for 120 has_recovered
+    require "all is well after fault $((++faults))" wait_for has_recovered
     [ $SECONDS -lt $warm ] || echo "$(size) $(own_files)" >>"$LAB_DIR/sizes"
     [ ! -t 1 ] || printf '\r%d faults, %d s left, %d KiB ' $faults $((end - SECONDS)) "$(size)"
 done
@@ -143,5 +143,5 @@ check "memory and descriptor use do not grow" awk -v faults=$faults '{ kib[NR] =
 cat "$LAB_DIR/output"
 for server in "${LAB_SERVERS[@]}"; do
     check "no ssh session has leaked on $server" has_no_leaked_session "$server"
-    check "no ssh connection has leaked on $server" wait_for 90 has_no_leaked_connection "$server"
+    check "no ssh connection has leaked on $server" wait_for has_no_leaked_connection "$server"
 done

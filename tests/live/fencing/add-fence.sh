@@ -23,7 +23,7 @@ configure '  <!-- the last resort -->'
 sed -i 's/$/\r/' "$work/baton.xml"
 cp "$work/baton.xml" "$work/before"
 start_daemon batond.log
-wait_for 20 owner_is server01 || fail "server01 is not adopted"
+wait_for owner_is server01 || fail "server01 is not adopted"
 printf on >"$work/1"
 
 ok "off does not pass" dummy_is_refused "for server02: the fence reports the power off" off
@@ -58,8 +58,8 @@ END
 )
 ok "... once" add_changes false files --fence fence_dummy "${plugs[@]}"
 ok "other settings are refused" add_is_refused "server01 has $work/1" --fence fence_dummy --set server01/status_file=/x
-wait_for 20 knows_boot && touch "$work/nodes/server01.lost" && rm "$work/nodes/server01.ok"
-ok "the new fence lets the standby take over" wait_for 150 test -e "$work/nodes/server02.up"
+wait_for knows_boot && touch "$work/nodes/server01.lost" && rm "$work/nodes/server01.ok"
+ok "the new fence lets the standby take over" wait_for test -e "$work/nodes/server02.up"
 ok "... after a power-off" fence_has_ended ok off
 
 token_changes() { run_baton token add "${@:2}" --json | jq -e ".changed == $1 and has(\"token\") == $1"; }

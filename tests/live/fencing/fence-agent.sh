@@ -61,7 +61,7 @@ dummy() {
     ok "the server is fenced" is_fenced
     ok "... it is off" file_is 1 off
     ok "... and no other" file_is 2 on
-    ok "it is switched on again" wait_for 60 file_is 1 on
+    ok "it is switched on again" wait_for file_is 1 on
 
     printf off >"$work/1"
     configure "$fence"
@@ -148,7 +148,6 @@ timeouts() {
 # driver can't load the reason "saved", and virsh's own save may hang on it, so the script supplies the reason in the
 # file "reason" wherever the driver knows none.
 start_host() {
-    local try
     mkdir -p "$work/host" /run/sshd
     cat >"$work/host/virsh" <<'END'
 #!/bin/sh
@@ -170,11 +169,7 @@ END
             -o "AuthorizedKeysFile $work/key.pub" -o "StrictModes no" -o "PidFile none" -o "UsePAM yes" \
             -o "SetEnv PATH=$work/host:/usr/bin:/bin HOME=$work/host" 2>"$work/host/log" &
         sshd=$!
-        for ((try = 0; try < 400; try++)); do
-            grep -qs "Server listening" "$work/host/log" && return
-            kill -0 "$sshd" 2>/dev/null || break
-            sleep 0.05
-        done
+        wait_for_daemon $sshd grep -s "Server listening" "$work/host/log" && return
         stop_host
     done
     echo "sshd does not start: $(cat "$work/host/log")"
@@ -210,7 +205,7 @@ libvirt() {
     ok "a virtual machine is fenced" is_fenced
     ok "... it is destroyed" grep destroy "$work/host/changes"
     ok "... and no other" not grep vm2 "$work/host/changes"
-    ok "it is started again" wait_for 60 machine_has vm1 "State: running"
+    ok "it is started again" wait_for machine_has vm1 "State: running"
 
     virtual_machine vm1
     ok "a machine that is shut off counts as fenced" is_found_off "$work/host/virsh" destroy vm1

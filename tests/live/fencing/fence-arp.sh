@@ -13,26 +13,26 @@ lab_guard "${LAB_QUICK[@]}" fence=arp
 check "preflight finds that the standby gets ARP replies for the address" preflight_reports "the active node replies"
 
 lab_power_off server01
-require "a dead server is replaced" wait_for 60 lab_is_active server02
+require "a dead server is replaced" wait_for lab_is_active server02
 check "... because its address gets no ARP reply" lab_log_has "got no ARP or NDP reply for the addresses for 3 s"
 lab_boot server01
 service_start server01
-require "server01 is a standby after its boot" wait_for 60 lab_all_well server02
+require "server01 is a standby after its boot" wait_for lab_all_well server02
 
 # With this fence an unplugged server may keep the address, so exempt this phase from the split-brain check.
 lab_event by-hand server01
 lab_cut server02
-require "an unplugged server is replaced" wait_for 60 lab_is_active server01
+require "an unplugged server is replaced" wait_for lab_is_active server01
 lab_event by-hand-end server01
 check "... and still has the address" lab_has_address server02
 lab_reconnect
-check "the duplicate is removed when the cable is back" wait_for 30 not lab_has_address server02
-require "... and the active node serves" wait_for 60 lab_all_well server01
+check "the duplicate is removed when the cable is back" wait_for not lab_has_address server02
+require "... and the active node serves" wait_for lab_all_well server01
 
 lab_cut server01 controller
 require "the fence fails for a server that only the controller can't reach" \
-    wait_for 60 lab_log_has "no fence worked.*server02 reports that .* answers for $LAB_FLOATING"
+    wait_for lab_log_has "no fence worked.*server02 reports that .* answers for $LAB_FLOATING"
 check "... and keeps the address" lab_served_by server01
 check "... and the standby does not add it" not lab_has_address server02
 lab_reconnect
-check "all is well when the link is back" wait_for 60 lab_all_well server01
+check "all is well when the link is back" wait_for lab_all_well server01

@@ -27,14 +27,14 @@ calibrate() { # KIND
     configure "<fence kind=\"$1\"/>"
     "write_$1" "$work/nodes/server01.lost"
     start_daemon batond.log
-    if ! { wait_for 20 owner_is server01 && wait_for 20 has_reading; }; then
+    if ! { wait_for owner_is server01 && wait_for has_reading; }; then
         fail "the fence $1 has not said on"
     fi
 }
 lose_server() { touch "$work/nodes/server01.lost" && rm "$work/nodes/server01.ok"; }
 has_started() { [ -e "$work/nodes/server02.up" ]; }
 has_decided() { has_started || { fence_has_ended fail '' && is_blocked_by unconfirmed; }; }
-stays_blocked() { wait_for 60 has_decided && ! has_started; }
+stays_blocked() { wait_for has_decided && ! has_started; }
 
 set_password secret
 calibrate hook
@@ -55,6 +55,6 @@ for kind in hook own; do
     "write_$kind" "$work/nodes/server01.lost"
     lose_server
     start_daemon batond.log
-    ok "the reading of the fence $kind outlasts a restart, and a copy of the same text" wait_for 60 has_started
+    ok "the reading of the fence $kind outlasts a restart, and a copy of the same text" wait_for has_started
 done
 echo "$passed passed, 0 failed"

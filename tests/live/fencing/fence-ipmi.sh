@@ -59,7 +59,7 @@ END
         ipmi_sim -n -c "$work/bmc/lan.conf" -f "$work/bmc/commands" -s "$work/bmc" >"$work/bmc.log" 2>&1 &
         bmc=$!
         disown
-        if wait_for 10 power_is on "$port"; then
+        if wait_for_daemon $bmc power_is on "$port"; then
             ipmi_port=$port
             return 0
         fi
@@ -94,7 +94,7 @@ ok "preflight gets the status" preflight_reports "the power is on"
 ok "... and finds a BMC that does not answer" preflight_reports "can't get the power status"
 ok "the second level fences the server" is_fenced
 ok "... it is off" power_is off "$ipmi_port"
-ok "it is switched on again" wait_for 60 power_is on "$ipmi_port"
+ok "it is switched on again" wait_for power_is on "$ipmi_port"
 ok "the password is in no log" keeps_password
 check_history
 
@@ -102,7 +102,7 @@ check_history
 bmcs=(--fence ipmi --set user=baton --set "port=$ipmi_port" --set server01/address=127.0.0.1 --set server02/address=localhost)
 configure ''
 start_daemon batond.log
-wait_for 20 owner_is server01 || fail "server01 is not adopted"
+wait_for owner_is server01 || fail "server01 is not adopted"
 echo wrong >"$work/wrong"
 ok "baton add needs the password" add_is_refused --fence-password-file "${bmcs[@]}"
 ok "... the right one" add_is_refused "Unable to establish" "${bmcs[@]}" --fence-password-file "$work/wrong"
@@ -116,7 +116,7 @@ ok "... and notices another password" add_is_refused "another password" "${bmcs[
 touch "$work/bmc/slow"
 configure "$(element 20)"
 ok "a BMC that needs 2.5 s for each command still fences" is_fenced
-ok "... and switches the server on again" wait_for 60 test ! -e "$work/bmc/off"
+ok "... and switches the server on again" wait_for test ! -e "$work/bmc/off"
 rm "$work/bmc/slow"
 
 touch "$work/bmc/stuck"

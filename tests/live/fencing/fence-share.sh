@@ -90,31 +90,31 @@ preflight_reports() { "$build/tools/baton/baton" preflight --config "$work/baton
 ok "preflight finds that a reboot would end the fence" preflight_reports "a reboot would end the fence"
 echo 'include "/etc/baton-fence/*.nft"' >>/etc/nftables.conf
 start_daemon batond.log
-ok "server01 is adopted" wait_for 60 states_are "Active Standby"
-ok "Samba listens" wait_for 20 connects server01
+ok "server01 is adopted" wait_for states_are "Active Standby"
+ok "Samba listens" wait_for connects server01
 mkfifo "$work/typed"
 smb server01 <"$work/typed" >"$work/smbclient.log" 2>&1 &
 exec 8>"$work/typed"
 touch "$work/share/mailbox"
 echo 'open mailbox' >&8
-ok "server01 opens a file" wait_for 20 grep fnum "$work/smbclient.log"
+ok "server01 opens a file" wait_for grep fnum "$work/smbclient.log"
 ok "the file is locked for server02" not removes server02 mailbox
 
 lua 'lab.server01.faults.down = true' >/dev/null
 ip address del 10.9.0.100/32 dev lo
-ok "server01 is unreachable: server02 is started" wait_for 120 serves server02
+ok "server01 is unreachable: server02 is started" wait_for serves server02
 ip address add 10.9.0.100 dev lo
-ok "the lock is gone" wait_for 5 removes server02 mailbox
+ok "the lock is gone" wait_for removes server02 mailbox
 ok "server01 is cut off" not connects server01
 ok "the file server loads its rules as at boot" on nas09 nft -f /etc/nftables.conf
 ok "server01 is still cut off" not connects server01
-ok "server02 is Active" wait_for 60 states_are "Degraded Active"
+ok "server02 is Active" wait_for states_are "Degraded Active"
 
 stop_daemon
 lua 'lab.server01.faults = {}' >/dev/null
 start_daemon again.log
-ok "server01 answers a new batond, and gets the share back" wait_for 60 connects server01
+ok "server01 answers a new batond, and gets the share back" wait_for connects server01
 ok "its service was stopped first" test "$(lua 'return lab.server01.services.MailService.status')" = Stopped
-ok "it is a standby" wait_for 60 states_are "Standby Active"
+ok "it is a standby" wait_for states_are "Standby Active"
 ok "no rule is left for the next boot" rmdir /etc/baton-fence
 echo "$passed passed, 0 failed"

@@ -20,7 +20,7 @@ openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=test -addext subjectAltName=
 python3 "$here/../fencing/hypervisors.py" "$work" >"$work/mock.out" 2>&1 &
 mock=$!
 trap 'kill $mock; clean_up' EXIT
-wait_for 30 grep -qs listening "$work/mock.out" || fail "the mock does not start: $(cat "$work/mock.out")"
+wait_for grep -qs listening "$work/mock.out" || fail "the mock does not start: $(cat "$work/mock.out")"
 
 machine() { # STATE [FAULT]
     echo "$1" >"$work/power"

@@ -33,20 +33,20 @@ has_run() { [ "$(count_runs)" -ge "$1" ]; } # TIMES
 lab_guard "${LAB_QUICK[@]}"
 lab_cut controller server01
 lab_event by-hand server02 # The lab's share is a bind mount, so its judge would not see that server01 is cut off.
-require "server02 takes over" wait_for 150 lab_is_active server02
+require "server02 takes over" wait_for lab_is_active server02
 lab_event by-hand-end server02
 check "the port of server01 is shut" port_is 2
-check "the status names the command" wait_for 60 status_has "baton confirm-stopped $LAB_GROUP server01 --reset"
+check "the status names the command" wait_for status_has "baton confirm-stopped $LAB_GROUP server01 --reset"
 lab_reconnect
 lab_stop_batond
 lab_start_batond || lab_broken "can't restart batond"
-require "a new batond knows the shut fence" wait_for 60 status_has "fence_ifmib stays shut"
+require "a new batond knows the shut fence" wait_for status_has "fence_ifmib stays shut"
 require "a person confirms only the stop" lab_baton confirm-stopped "$LAB_GROUP" server01 --reason "its port is shut"
-require "Baton has considered opening the fence several times" wait_for 60 has_run $(($(count_runs) + 4))
+require "Baton has considered opening the fence several times" wait_for has_run $(($(count_runs) + 4))
 check "the port stays shut" port_is 2
 
 lab_power_off server01
 lab_boot server01
 require "a person confirms the reset" lab_baton confirm-stopped "$LAB_GROUP" server01 --reset --reason "power cycled"
-require "the port is opened" wait_for 60 port_is 1
-check "server01 is a standby again" wait_for 90 lab_all_well server02
+require "the port is opened" wait_for port_is 1
+check "server01 is a standby again" wait_for lab_all_well server02

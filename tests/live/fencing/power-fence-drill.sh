@@ -17,7 +17,7 @@ since=$EPOCHREALTIME
 check "without a fence the drill is refused" not drill --yes
 check "the refusal says why" output_has "mail has no fence"
 lab_stop_batond && lab_configure "${LAB_QUICK[@]}" fence=hook && lab_start_batond || lab_broken "can't add the fence"
-require "the group is ready" wait_for 60 lab_all_well server01
+require "the group is ready" wait_for lab_all_well server01
 
 check "a fence drill can't be scheduled" not drill --yes --at +1h
 check "without a terminal the drill needs --yes" not drill </dev/null
@@ -34,15 +34,15 @@ cat "$LAB_DIR/switch" >"$switch"
 
 LAB_GROUP_XML=
 lab_stop_batond && lab_configure "${LAB_QUICK[@]}" fence=hook && lab_start_batond || lab_broken "can't enable the checks"
-require "the group is ready again" wait_for 60 lab_all_well server01
+require "the group is ready again" wait_for lab_all_well server01
 answer y >"$LAB_DIR/drill" 2>&1 &
 drill=$!
-require "after a yes the node is switched off" wait_for 60 lab_is_off server01
-require "the standby takes over" wait_for 60 lab_is_active server02
+require "after a yes the node is switched off" wait_for lab_is_off server01
+require "the standby takes over" wait_for lab_is_active server02
 lab_boot server01
 check "the drill passes when the node has booted" wait $drill
 check "the drill reports that the node was fenced" grep "server01 was fenced, and has booted again" "$LAB_DIR/drill"
-check "the checks have run" wait_for 60 lab_log_has "all .* checks passed"
+check "the checks have run" wait_for lab_log_has "all .* checks passed"
 check "the drill lists no finding about the node that it has switched off" not grep "unready: .*server01" "$LAB_DIR/drill"
 check "... nor does the log" not lab_log_has "event=unready .*server01"
-check "the service is back" wait_for 30 lab_all_well server01
+check "the service is back" wait_for lab_all_well server01

@@ -24,19 +24,19 @@ lab_on server01 systemctl --quiet enable records
 lab_on server02 sh -ec 'systemctl --quiet enable records; mount --bind -o ro /etc/systemd/system /etc/systemd/system
     mount --bind -o ro /usr/local /usr/local'
 lab_guard "${LAB_QUICK[@]}"
-require "Baton knows what starts at boot" wait_for 70 not status_has "not known yet whether a resource starts"
-require "... and that its drop-in holds the unit on server01" wait_for 70 status_has "nothing starts at boot"
+require "Baton knows what starts at boot" wait_for not status_has "not known yet whether a resource starts"
+require "... and that its drop-in holds the unit on server01" wait_for status_has "nothing starts at boot"
 
 lab_cut server01
-require "server02 takes over" wait_for 60 lab_is_active server02
+require "server02 takes over" wait_for lab_is_active server02
 check "server01 was switched off" lab_is_off server01
-require "server01 is switched on again" wait_for 60 test -e "$LAB_DIR/server01.wanted"
+require "server01 is switched on again" wait_for test -e "$LAB_DIR/server01.wanted"
 lab_reconnect
 lab_boot server01
-require "... and is a standby" wait_for 60 lab_all_well server02
+require "... and is a standby" wait_for lab_all_well server02
 
-require "Baton notices the enabled unit" wait_for 90 status_has "records.service starts at boot"
+require "Baton notices the enabled unit" wait_for status_has "records.service starts at boot"
 lab_cut server02
-require "server01 takes over" wait_for 60 lab_is_active server01
-check "status says why server02 stays off" wait_for 60 status_has "it stays off: records.service would start at boot"
+require "server01 takes over" wait_for lab_is_active server01
+check "status says why server02 stays off" wait_for status_has "it stays off: records.service would start at boot"
 check "server02 stays off" test ! -e "$LAB_DIR/server02.wanted"

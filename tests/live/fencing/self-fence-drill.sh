@@ -15,4 +15,4 @@ check "the drill warns of the reset, and reports that the node was fenced" repor
 check "the node has booted" has_rebooted server01 "$before"
 check "the node was reset because its lease expired" grep "neither the controller nor the share" "$LAB_DIR/server01/console"
 check "the controller has waited for the lease" lab_log_has "is revoked; waiting 28 s"
-check "the service is back, and its watcher is armed" wait_for 120 is_protected server01
+check "the service is back, and its watcher is armed" wait_for is_protected server01

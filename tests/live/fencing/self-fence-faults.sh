@@ -20,24 +20,24 @@ persist() { wait_for "$1" lab_served_by "$standby" >/dev/null || :; }
 restore_link() { lab_reconnect && mended=$EPOCHREALTIME; }
 log_has_new() { tail -n +"$log_line" "$LAB_DIR/controller/batond.log" | grep -- "$1"; }
 isolate_active() { lab_cut "$active" controller && lab_cut "$active" files; }
-await_revocation() { require "the grant is revoked" wait_for 180 log_has_new 'is revoked'; }
+await_revocation() { require "the grant is revoked" wait_for log_has_new 'is revoked'; }
 await_standby() { require "$standby takes over" wait_for 300 lab_served_by "$standby"; }
 
 # Each fault hits the active node, and takes a duration of 1 to 36 s. A takeover takes about 33 s.
 power_cut() { lab_power_off "$active" && persist "$1" && lab_power_on "$active"; }
-kernel_panic() { panic "$active" && wait_for 30 lab_is_off "$active" && persist "$1" && lab_power_on "$active"; }
+kernel_panic() { panic "$active" && wait_for lab_is_off "$active" && persist "$1" && lab_power_on "$active"; }
 cable() { lab_cut "$active" && persist "$1" && restore_link; }
 cut_controller() { lab_cut "$active" controller && persist "$1" && restore_link; }
 cut_share() { lab_cut "$active" files && persist $(($1 * 4)) && restore_link; }
 cut_both() { isolate_active && persist "$1" && restore_link; }
-kill_watcher() { signal_watcher "$active" KILL && wait_for 30 has_rebooted "$active" "$boot"; }
-freeze_watcher() { signal_watcher "$active" STOP && wait_for 50 has_rebooted "$active" "$boot"; }
+kill_watcher() { signal_watcher "$active" KILL && wait_for has_rebooted "$active" "$boot"; }
+freeze_watcher() { signal_watcher "$active" STOP && wait_for has_rebooted "$active" "$boot"; }
 reboot_file_server() { lab_power_off files && persist "$1" && lab_boot files; }
 # Without swap the kernel evicts all program pages, and the node stalls until the OOM killer ends the memory hog.
 exhaust_memory() {
     lab_on "$active" choom -n 1000 -- python3 -c 'hog = [b"x" * 1000000 for _ in range(1000)]' </dev/null || :
     # The lab's console may not survive the OOM killer.
-    wait_for 30 lab_on "$active" true </dev/null || { lab_power_off "$active" && lab_power_on "$active"; }
+    wait_for lab_on "$active" true </dev/null || { lab_power_off "$active" && lab_power_on "$active"; }
 }
 # A deterministic form of exhaust_memory: systemd and the watcher's shells stall while the service keeps writing.
 stall_programs() {

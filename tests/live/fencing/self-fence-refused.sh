@@ -13,14 +13,14 @@ require "a network namespace has no kernel of its own" refuses lab_on controller
 
 lab_guard "${LAB_QUICK[@]}" fence=self
 status_has() { lab_baton status | tr -s ' \n' ' ' | grep -- "$1"; }
-check "status says why" wait_for 30 status_has 'not armed on server01: the node has no kernel of its own'
+check "status says why" wait_for status_has 'not armed on server01: the node has no kernel of its own'
 check "preflight fails" not lab_baton preflight --config "$LAB_DIR/controller/baton.xml"
 check "preflight gives the reason" output_has 'no kernel of its own'
 check "no watcher runs" not lab_on server01 systemctl is-active "baton-$LAB_GROUP-watcher"
 
 check "a planned move works" lab_baton failover --wait
-require "server02 is active" wait_for 30 lab_all_well server02
+require "server02 is active" wait_for lab_all_well server02
 lab_power_off server02
-check "the fence fails" wait_for 60 lab_log_has 'no fence worked: .*the self-fencing watcher is not armed'
-check "status advises baton confirm-stopped" wait_for 30 status_has 'baton confirm-stopped'
+check "the fence fails" wait_for lab_log_has 'no fence worked: .*the self-fencing watcher is not armed'
+check "status advises baton confirm-stopped" wait_for status_has 'baton confirm-stopped'
 check "server01 is not started" not lab_has_address server01

@@ -17,7 +17,7 @@ require "the process that renews on the share is killed" lab_on server01 sh -c '
     kill -s KILL "$(pgrep --oldest -x sh --parent "$(pgrep --parent "$main")")"' "$WATCHER" </dev/null
 untouched "while batond is dead"
 require "batond starts again" lab_start_batond
-require "the watcher is still armed" wait_for 60 is_protected server01
+require "the watcher is still armed" wait_for is_protected server01
 
 lab_on server01 sh -c 'systemctl daemon-reload && systemctl daemon-reexec' </dev/null
 check "the watcher refuses to be stopped" not lab_on server01 systemctl restart "$WATCHER" </dev/null
@@ -36,16 +36,16 @@ require "the client writes again" wait_for 240 is_protected server01
 untouched "by the return of the file server" 1
 
 check "the group is paused" lab_baton pause
-require "the pause disarms the watcher" wait_for 30 not has_watcher server01
+require "the pause disarms the watcher" wait_for not has_watcher server01
 lab_cut server01 controller && lab_cut server01 files
 untouched "in a pause, without controller and share"
 lab_reconnect
 check "the group is resumed" lab_baton resume
-require "the watcher is armed again" wait_for 180 is_protected server01
+require "the watcher is armed again" wait_for is_protected server01
 untouched "by the end of the pause" 1
 
 revocations=$(lab_log | grep -c 'is revoked')
 require "server01 reboots" lab_reboot server01
-require "server02 has taken over" wait_for 180 is_protected server02
+require "server02 has taken over" wait_for is_protected server02
 check "the shutdown was clean" not grep 'baton: ' "$LAB_DIR/server01/console"
 check "the failover has not waited for a lease" test "$(lab_log | grep -c 'is revoked')" = "$revocations"

@@ -10,7 +10,7 @@ change 'lab.hurry() lab.open_ports()
     KEY = [[SOFTWARE\BatonWatcher.mail]]
     lab.server01.services.MailService.recovery_s = 1'
 
-await() { require "$1" wait_for 120 "${@:2}"; }
+await() { require "$1" wait_for "${@:2}"; }
 state() { lua "return (lab.$1.registry[KEY] or {}).$2 or ''"; } # SERVER VALUE
 has_start_type() { is "return lab.$1.services.MailService.start" "$2"; } # SERVER TYPE
 watcher_of() { state "$1" watcher | cut -d ' ' -f 1; }

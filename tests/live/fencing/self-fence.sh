@@ -18,33 +18,33 @@ check "the standby has no watcher" not has_watcher server02
 
 began=$EPOCHREALTIME
 lab_power_off server01
-require "server02 takes over from a dead server" wait_for 150 lab_is_active server02
-check "the client writes again" lab_await_write 150
+require "server02 takes over from a dead server" wait_for lab_is_active server02
+check "the client writes again" lab_await_write
 awk -v began="$began" '$1 > began && $2 == "server02" && $4 == "up" { printf "power cut: the address moved after %.1f s", $1 - began; exit }' \
     "$LAB_DIR/evidence/presence"
 echo ", the outage was $(lab_outage "$began") ms"
 lab_boot server01
-require "server02 is protected" wait_for 120 is_protected server02
+require "server02 is protected" wait_for is_protected server02
 
 boot=$(boot_of server02)
 lab_cut server02
-require "server01 takes over from a server that is cut off" wait_for 150 lab_is_active server01
+require "server01 takes over from a server that is cut off" wait_for lab_is_active server01
 check "server02 has reset itself" has_rebooted server02 "$boot"
 check "its console says why" grep 'baton: neither the controller nor the share' "$LAB_DIR/server02/console"
 lab_reconnect
 # server02's mount may have failed at boot, so wait longer.
-require "server01 is protected" wait_for 180 is_protected server01
+require "server01 is protected" wait_for is_protected server01
 
 boot=$(boot_of server01)
 lab_cut server01 controller && lab_cut server01 server02
-require "server02 takes over from a server that has only the share" wait_for 150 lab_is_active server02
+require "server02 takes over from a server that has only the share" wait_for lab_is_active server02
 check "server01 has stopped without a reset" not has_rebooted server01 "$boot"
 lab_reconnect
-require "server02 is protected again" wait_for 120 is_protected server02
+require "server02 is protected again" wait_for is_protected server02
 
 boot=$(boot_of server02) revocations=$(lab_log | grep -c 'is revoked')
 check "a planned move works" lab_baton failover --wait
-require "server01 is protected again" wait_for 60 is_protected server01
+require "server01 is protected again" wait_for is_protected server01
 check "the planned move has not waited for a lease" test "$(lab_log | grep -c 'is revoked')" = "$revocations"
-check "the watcher of server02 has ended" wait_for 10 not has_watcher server02
+check "the watcher of server02 has ended" wait_for not has_watcher server02
 check "server02 was not reset" not has_rebooted server02 "$boot"

@@ -35,18 +35,18 @@ WARNING="server02 is the controller's own machine"
 lab_serve_on server01 >/dev/null && install_controller || lab_broken "can't install Baton on server02"
 : >"$LAB_DIR/server02/runs-batond"
 require "batond starts" lab_on server02 systemctl --quiet enable --now batond
-require "server01 is active" wait_for $LAB_READY_SECONDS lab_all_well server01
-require "its watcher is armed" wait_for 90 is_protected server01
+require "server01 is active" wait_for lab_all_well server01
+require "its watcher is armed" wait_for is_protected server01
 check "the status has no warning about the controller" not lab_headline_has "$WARNING"
 
 lab_power_off server01
-require "the primary dies, and the standby takes over" wait_for 180 lab_is_active server02
-check "the client writes again" wait_for 150 lab_client_writes
+require "the primary dies, and the standby takes over" wait_for lab_is_active server02
+check "the client writes again" wait_for lab_client_writes
 check "the controller's machine has no watcher" not has_watcher server02
-check "the status warns" wait_for 30 lab_headline_has "$WARNING"
+check "the status warns" wait_for lab_headline_has "$WARNING"
 
 lab_boot server01
-require "the primary is back as a standby" wait_for 180 lab_all_well server02
+require "the primary is back as a standby" wait_for lab_all_well server02
 check "baton check is not OK" not lab_baton check
 check "baton check prints the warning" output_has "$WARNING"
 check "the JSON status has the warning" lab_status '.nodes[1].is_controller and .headline.level == "warning"'
@@ -54,16 +54,16 @@ check "a fence drill is refused" not lab_baton drill mail --fence --yes
 check "the refusal says why" output_has "$WARNING"
 
 lab_on server02 systemctl poweroff </dev/null
-require "the controller's machine shuts down" wait_for 180 lab_is_off server02
-require "it has handed the service over" wait_for 10 lab_served_by server01
+require "the controller's machine shuts down" wait_for lab_is_off server02
+require "it has handed the service over" wait_for lab_served_by server01
 lab_boot server02
-require "the primary is armed again" wait_for 120 is_protected server01
+require "the primary is armed again" wait_for is_protected server01
 check "the warning has gone" not lab_headline_has "$WARNING"
 
 since=$EPOCHREALTIME
 lab_power_off server02
-check "the standby dies with the controller, and the share renews the lease" wait_for 120 share_has_renewed_for 45
+check "the standby dies with the controller, and the share renews the lease" wait_for share_has_renewed_for 45
 check "the service is untouched" lab_untouched_since "$since"
 lab_boot server02
-check "the controller is back, and changes nothing" wait_for $LAB_READY_SECONDS lab_all_well server01
+check "the controller is back, and changes nothing" wait_for lab_all_well server01
 check "the service was untouched throughout" lab_untouched_since "$since"

@@ -52,14 +52,14 @@ check "files and processes are the same" still_prints "$before" describe_site
 check "pause" changes_once pause
 check "a pause does not hide where the service is" has_changed false failover --to server01
 check "resume" changes_once resume
-require "all is well after the pause" wait_for 60 lab_all_well server01
+require "all is well after the pause" wait_for lab_all_well server01
 check "failover" changes_once failover --to server02 --wait
 check "maintenance" changes_once maintenance server01 --reason disks
 check "its end time" changes_once maintenance server01 --until "$(date -u -d tomorrow +%FT%TZ)"
-require "the new active node is healthy" wait_for 60 lab_status '.nodes[1].healthy == "yes"'
+require "the new active node is healthy" wait_for lab_status '.nodes[1].healthy == "yes"'
 check "a failback that can't happen is no success" is_refused "server01 is not ready" failback
 check "its end" changes_once maintenance server01 --end
-require "all is well after the maintenance" wait_for 60 lab_all_well server02
+require "all is well after the maintenance" wait_for lab_all_well server02
 check "failback" changes_once failback --wait
 check "stop" changes_once stop
 check "a stopped service is on no server" is_refused "is stopped" failover --to server01
@@ -70,7 +70,7 @@ check "the group may have further servers" has_changed false new mail --servers 
 
 require "a further pause" lab_baton pause
 lab_on server01 systemctl stop records
-require "the outage is seen" wait_for 60 lab_status '.serves == "no"'
+require "the outage is seen" wait_for lab_status '.serves == "no"'
 check "a move to a service that is down is no success" is_refused "is down" failover --to server01
 check "nor is baton new" is_refused "is down" new mail --yes
 lab_on server03 systemctl stop batond

@@ -65,11 +65,11 @@ for machine in "${LAB_NODES[@]}"; do
     check "Redis stays enabled on $machine" lab_on "$machine" systemctl is-enabled redis-server
 done
 check "batond starts at boot" lab_on server03 systemctl is-enabled batond
-check "server02 serves what server01 wrote" wait_for 10 serves server02 server01
+check "server02 serves what server01 wrote" wait_for serves server02 server01
 
 # Debian's unit restarts Redis automatically, so break its configuration as well.
 lab_on server02 sh -c 'echo nonsense >>/etc/redis/redis.conf' && lab_kill_service server02
-check "Redis dies on server02, and server01 takes over" wait_for 180 serves server01 server02
+check "Redis dies on server02, and server01 takes over" wait_for serves server01 server02
 
 plan_has() { # WORDS UNIT
     echo $password | lab_baton new --dry-run --servers "$(lab_address server01),$(lab_address server02)" --user alice \

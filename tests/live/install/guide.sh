@@ -25,7 +25,7 @@ run_on_controller() { # PAGE NAME
 }
 history_has() { lab_baton history --limit 200 | grep -- "$1"; }
 greets() { lab_on "$1" bash -c 'read -r -t 2 line </dev/tcp/127.0.0.1/25 && [[ $line == 220* ]]'; }
-is_restarted_after_kill() { manual_type "$1" baton-floating-ip.7 kill && wait_for 90 greets "$1"; }
+is_restarted_after_kill() { manual_type "$1" baton-floating-ip.7 kill && wait_for greets "$1"; }
 
 # ---- Two Linux servers with a floating IP --------------------------------------------------------
 
@@ -45,18 +45,18 @@ misses_only_a_drill() { output_has "baton drill mail" && not output_has "must ex
 check "preflight reports only the missing drill" misses_only_a_drill
 require "start" run_on_controller baton-setup.7 start
 : >"$LAB_DIR/server03/runs-batond"
-require "server01 gets the floating address" wait_for 60 lab_all_well server01
+require "server01 gets the floating address" wait_for lab_all_well server01
 check "the first move" run_on_controller $page move
-check "server01 is active again after the move" wait_for 10 lab_is_active server01
+check "server01 is active again after the move" wait_for lab_is_active server01
 
 check "the mail service is killed, and comes back" is_restarted_after_kill server01
-check "it was restarted in place" wait_for 10 history_has 'restart in place.*ok'
+check "it was restarted in place" wait_for history_has 'restart in place.*ok'
 check "the manual's ssh command logs in as Baton does" run_on_controller baton-failures.7 as-baton
 check "a host key is replaced" run_on_controller baton-failures.7 new-key
 check "Baton can still log in" run_on_controller baton-failures.7 as-baton
 check "history" run_on_controller $page history
 check "the history shows the restart" output_has "repaired server01"
-check "nothing has moved" wait_for 10 lab_is_active server01
+check "nothing has moved" wait_for lab_is_active server01
 
 # ---- A key that works only from the controller ---------------------------------------------------
 

@@ -41,7 +41,7 @@ podman() {
             lab_on "server0${2: -1}" sh -c 'mkdir -p ~/.ssh && cat >>~/.ssh/authorized_keys' <"$root/var/lib/baton/.ssh/id_ed25519.pub"
         ;;
     *" -d "*) in_image >>"$LAB_DIR/controller/batond.log" 2>&1 </dev/null & ;;
-    *" exec "*) wait_for 60 in_image "$@" ;;
+    *" exec "*) wait_for in_image "$@" ;;
     *) in_image "$@" ;;
     esac
 }
@@ -60,8 +60,8 @@ cat >"$root/etc/baton/baton.xml" <<END
 </group></baton>
 END
 require "the page's commands work" eval "set -e; $(manual_example baton-container.7 guide run); set +e"
-require "the service runs on server01" wait_for 90 is_active server01
-wait_for 60 can_move >/dev/null
+require "the service runs on server01" wait_for is_active server01
+wait_for can_move >/dev/null
 check "a planned move" in_image baton failover --wait
-check "... reaches server02" wait_for 60 lab_served_by server02
+check "... reaches server02" wait_for lab_served_by server02
 check "batond does not run as root" grep -q "runs as baton" "$LAB_DIR/controller/batond.log"

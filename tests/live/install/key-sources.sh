@@ -20,7 +20,7 @@ log_in() { # SOURCE SERVER
 
 require "baton new" lab_baton new --servers "$(lab_address server01),$(lab_address server02)" --unit records \
     --port "$SERVICE_PORT" --address "$LAB_FLOATING" --share "$LAB_SHARE" --no-observe "${login[@]}"
-require "the service moves to the controller" wait_for 60 lab_baton failover --wait
+require "the service moves to the controller" wait_for lab_baton failover --wait
 lab_on server02 ip route add "$(lab_address server03)" dev "$LAB_INTERFACE" src "$LAB_FLOATING"
 require "baton add" lab_baton add "$(lab_address server03)" "${login[@]}"
 
@@ -30,5 +30,5 @@ for host in server01 server03; do
     check "... and the floating address" log_in "$LAB_FLOATING" $host
     check "... but no other" not log_in "$LAB_NET.77" $host
 done
-require "baton remove" wait_for 30 lab_baton remove server03 --yes
+require "baton remove" wait_for lab_baton remove server03 --yes
 check "... removes the key" not lab_on server03 grep from= /root/.ssh/authorized_keys

@@ -36,8 +36,8 @@ have_mails() { has_mails anna INBOX "$@" && has_mails ben INBOX "$@"; } # WORDâ€
 
 first=$(lab_address server01)
 tutorial_begin || lab_broken "can't prepare the servers"
-require "the single server accepts mail" wait_for 30 send_mails "$first" old
-require "... and keeps it on its own disk" wait_for 30 lab_on server01 test -s /var/mail/anna -a -s /var/mail/ben
+require "the single server accepts mail" wait_for send_mails "$first" old
+require "... and keeps it on its own disk" wait_for lab_on server01 test -s /var/mail/anna -a -s /var/mail/ben
 require "anna files a copy" as_user anna "$first" "imap.create('old/v1.0'); imap.select(); imap.copy('1', 'old/v1.0')"
 
 tutorial_make_pair
@@ -66,8 +66,8 @@ lab_on server01 cat $certificate | lab_write server02 $certificate 600
 
 shows_restart() { manual_type server03 $page history | grep 'repaired server01'; }
 check "Postfix is killed" manual_type server01 $page kill
-check "... and restarted" wait_for 60 shows_restart
-require "... and all is well" wait_for 60 lab_all_well server01
+check "... and restarted" wait_for shows_restart
+require "... and all is well" wait_for lab_all_well server01
 
 check "a mailbox is added on one server" manual_type server01 baton-mail.7 mailbox
 check "... which preflight notices" not lab_baton preflight mail
@@ -78,20 +78,20 @@ stop_group() { lab_baton stop mail | tee "$LAB_DIR/stopped" | grep 'postfix stil
 has_stopped_all() { lab_headline_has 'mail is stopped' && ! lab_baton status mail | grep 'still run'; }
 check "baton stop says what still runs" stop_group
 check "its advice is a command" lab_parallel "${LAB_NODES[*]}" lab_on sh -ec "$(grep -o 'systemctl stop [^`]*' "$LAB_DIR/stopped")"
-check "... after which nothing runs" wait_for 30 has_stopped_all
+check "... after which nothing runs" wait_for has_stopped_all
 lab_parallel "${LAB_NODES[*]}" lab_on systemctl start postfix dovecot
 check "baton start" lab_baton start mail
-require "... and all is well again" wait_for 60 lab_all_well server01
+require "... and all is well again" wait_for lab_all_well server01
 
 lab_power_off server01
-require "after a power cut, server02 takes over by itself" wait_for 60 lab_is_active server02
-check "the status reads as on the page" wait_for 30 lab_headline_has "$(grep '^mail runs on server02' "$(manual_file $page)")"
+require "after a power cut, server02 takes over by itself" wait_for lab_is_active server02
+check "the status reads as on the page" wait_for lab_headline_has "$(grep '^mail runs on server02' "$(manual_file $page)")"
 check "it accepts mail" send_mails "$LAB_FLOATING" new
-check "each user has the old and the new mail" wait_for 30 have_mails old new
+check "each user has the old and the new mail" wait_for have_mails old new
 check "... and the folder" has_mails anna old/v1.0 old
 
 lab_boot server01
-require "server01 returns as the standby" wait_for 60 lab_all_well server02
-require "... and its checks pass" wait_for 60 lab_baton preflight mail
+require "server01 returns as the standby" wait_for lab_all_well server02
+require "... and its checks pass" wait_for lab_baton preflight mail
 check "the page's drill passes" manual_type server03 $page drill
 check "... and the history knows whose restart that was" eval '! lab_baton history mail | grep "not by Baton"'

@@ -25,17 +25,17 @@ status_says() { lab_baton status | grep -F "$1"; }
 : >"$MAILBOX/closed"
 require "baton new guards it" lab_ask guard
 : >"$LAB_DIR/server03/runs-batond"
-require "server01 is active, and server02 a standby" wait_for 60 lab_all_well server01
-require "the client's records are stored" lab_await_write 60
+require "server01 is active, and server02 a standby" wait_for lab_all_well server01
+require "the client's records are stored" lab_await_write
 check "baton new has observed the service" lab_status '.data.observed and .data.finding == null'
 check "baton new has said that no message can be sent" grep -F "can't send messages" "$LAB_DIR/said"
-check "... and so does the status" wait_for 30 status_says "ops@baton.test could not be delivered"
+check "... and so does the status" wait_for status_says "ops@baton.test could not be delivered"
 check "... which does not claim that there is nothing to do" not status_says "Nothing to do"
 rm "$MAILBOX/closed"
 
 lab_on server01 sh -c 'echo no-such-setting >>/etc/redis/redis.conf'
 lab_on server01 systemctl kill --signal KILL redis-server
-require "server02 takes over" wait_for 90 lab_is_active server02
-check "server02 serves the client" wait_for 60 lab_served_by server02
-check "the administrator gets a mail" wait_for 60 grep -r '^Subject:.*a failure' "$MAILBOX"
-check "... which ends that warning" wait_for 10 not status_says "could not be delivered"
+require "server02 takes over" wait_for lab_is_active server02
+check "server02 serves the client" wait_for lab_served_by server02
+check "the administrator gets a mail" wait_for grep -r '^Subject:.*a failure' "$MAILBOX"
+check "... which ends that warning" wait_for not status_says "could not be delivered"

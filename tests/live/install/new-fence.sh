@@ -122,10 +122,10 @@ check "baton new still changes nothing" has_changed false new "${site[@]}" "${fe
 
 # ---- The failover -------------------------------------------------------------------------------
 
-require "all is well" wait_for 60 lab_all_well server01
+require "all is well" wait_for lab_all_well server01
 lab_power_off server01
-require "server02 replaces the dead server" wait_for 90 lab_is_active server02
+require "server02 replaces the dead server" wait_for lab_is_active server02
 check "... which the agent has switched off" has_text fence_dummy <(lab_baton history --events)
-check "... and serves the client" wait_for 60 lab_served_by server02
+check "... and serves the client" wait_for lab_served_by server02
 check "... with the side service" lab_on server02 systemctl is-active filter
-check "the new receiver gets a message" wait_for 60 grep -r '^Subject:.*a failure' "$MAILBOX"
+check "the new receiver gets a message" wait_for grep -r '^Subject:.*a failure' "$MAILBOX"

@@ -63,7 +63,7 @@ check "a failed check is undone" changes_nothing 1 "All changes were undone" "${
 
 # Like Ctrl-C, the signal also reaches ssh.
 manual_hold_key server02
-wait_for 60 lab_on server02 test -e /tmp/held && lab_on server03 sh -c 'kill -INT "-$(cat /run/new.pid)"' &&
+wait_for lab_on server02 test -e /tmp/held && lab_on server03 sh -c 'kill -INT "-$(cat /run/new.pid)"' &&
     lab_on server02 touch /tmp/released &
 check "Ctrl-C during a change is undone" changes_nothing 130 "All changes were undone" "${new[@]}"
 

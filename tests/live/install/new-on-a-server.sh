@@ -23,9 +23,9 @@ check "it writes that order" plan_has 'name="server01".*priority="2"'
 
 require "baton new" lab_ask manual_baton "${new[@]}"
 : >"$LAB_DIR/server01/runs-batond"
-check "a failback away from the controller is planned" wait_for 30 lab_headline_has 'failback to server02'
+check "a failback away from the controller is planned" wait_for lab_headline_has 'failback to server02'
 lab_reboot server01
-require "a reboot hands over" wait_for 60 lab_all_well server02
+require "a reboot hands over" wait_for lab_all_well server02
 check "there is no failback to the controller" grep 'server02 owns the group already' <(lab_baton failback mail 2>&1)
 
 require "baton add" manual_baton add "$(lab_address server03)"
@@ -34,5 +34,5 @@ check "the new server comes before the controller" is_ranked server02 server03 s
 lab_on server01 sed -i 's/priority="1"/priority="7"/' /etc/baton/baton.xml
 require "the file prefers the controller" lab_baton reload
 check "it is still last" is_ranked server03 server02 server01
-require "the service stays" wait_for 60 lab_all_well server02
-check "the failback goes to another server" wait_for 30 lab_headline_has 'failback to server03'
+require "the service stays" wait_for lab_all_well server02
+check "the failback goes to another server" wait_for lab_headline_has 'failback to server03'

@@ -161,7 +161,7 @@ require "a web server is guarded" has_said 'nginx is ready for a failover'
 check "... with its backend and a page" has_said '<unit name="backend.service"/> <unit name="nginx.service" port="8123" page="/"/>'
 check "... the standby's backend is stopped" not lab_on server02 systemctl is-active backend
 lab_on server01 touch /run/backend/broken
-check "a 503 on every page is an alarm" wait_for 60 eval 'lab_baton status | grep -w 503'
+check "a 503 on every page is an alarm" wait_for eval 'lab_baton status | grep -w 503'
 check "... and moves nothing" not wait_for 15 not lab_on server01 sh -c 'systemctl is-active nginx && systemctl is-active backend'
 lab_on server01 rm /run/backend/broken
-check "the page works again" wait_for 30 is_served
+check "the page works again" wait_for is_served

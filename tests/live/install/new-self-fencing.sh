@@ -72,4 +72,4 @@ require "--fence self" lab_baton new "${flags[@]}" --fence self --no-observe --y
 check "... says that it is armed" output_has "Self-fencing is armed"
 check "... and the watcher has a grant" lab_on server01 test -e /run/baton-watcher/records/grant </dev/null
 lab_power_off server01
-check "... server02 replaces a dead server automatically" wait_for 180 lab_is_active server02
+check "... server02 replaces a dead server automatically" wait_for lab_is_active server02

@@ -40,7 +40,7 @@ require "a service on a disk is set up if the other server has that directory em
     refuses "records can't fail over" --device /dev/disk0 --take-over
 lab_on server03 sed -i "s,</policy>,<set name='accepted' value='$LAB_SHARE'/>&," /etc/baton/baton.xml
 require "... which is accepted" lab_baton reload
-check "... starts where the disk is mounted" wait_for 60 lab_all_well server02
+check "... starts where the disk is mounted" wait_for lab_all_well server02
 check "... and moves" lab_baton failback --wait
 check "... with its disk" is_mounted server01
 check "... which is unmounted on the other server" not is_mounted server02
@@ -65,4 +65,4 @@ check "... and at boot" lab_on server02 systemctl is-enabled records
 check "... and may not be moved by a second group" refuses "the group records already manages records.service" \
     second --address none --take-over
 lab_power_off server01
-check "... and moves off a dead server automatically" wait_for 60 lab_is_active server02
+check "... and moves off a dead server automatically" wait_for lab_is_active server02

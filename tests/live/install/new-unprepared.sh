@@ -65,16 +65,16 @@ lab_parallel "${LAB_NODES[*]}" on "sed -i 's/listener 1883.*/listener 1883/' /et
     systemctl try-restart mosquitto"
 on server03 'sed -i "/slapd/ s|</policy>|<set name=\"accepted\" value=\"/var/lib/ldap/\"/>&|" /etc/baton/baton.xml; baton reload'
 for service in named slapd mosquitto; do
-    check "$service is ready once that is corrected or accepted" wait_for 90 shows $service 'server02 is ready'
+    check "$service is ready once that is corrected or accepted" wait_for shows $service 'server02 is ready'
 done
 require "Mosquitto moves" lab_ask lab_baton failover mosquitto --wait
-check "... and the checks find the certificate there" wait_for 60 shows mosquitto 'server02: .*port 8883 has expired'
+check "... and the checks find the certificate there" wait_for shows mosquitto 'server02: .*port 8883 has expired'
 require "it moves back" lab_ask lab_baton failback mosquitto --wait
 
 declare -A lines
 for service in "${!HOST[@]}"; do lines[$service]=$(count_log_lines "$service"); done
 runs=$(lab_baton status named --json | jq '[.. | select(.name? == "service_reply").run] | max')
-require "the probes run 20 times" wait_for 60 has_probed $((runs + 20))
+require "the probes run 20 times" wait_for has_probed $((runs + 20))
 for service in "${!HOST[@]}"; do
     logged=$(($(count_log_lines "$service") - ${lines[$service]}))
     check "$service has logged $logged lines" test $logged -le 15
@@ -82,5 +82,5 @@ done
 
 on server01 "systemctl kill --signal=STOP ${!HOST[*]}"
 for service in "${!HOST[@]}"; do
-    check "a hang of $service is noticed" wait_for 80 lab_log_has "$service.*restart in place.*service_reply"
+    check "a hang of $service is noticed" wait_for lab_log_has "$service.*restart in place.*service_reply"
 done

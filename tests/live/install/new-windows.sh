@@ -84,10 +84,10 @@ existing_mail() {
     ok "the standby is stopped, and only the old server starts at boot" is 'local one, two = lab.server01.services.MailService,
         lab.server02.services.MailService lab.two = nil return one.status .. one.start .. two.status .. two.start' RunningAutomaticStoppedManual
     start_batond
-    ok "the status names the next step" wait_for 20 status_is '.headline.advice == "Next: baton migrate mail"'
+    ok "the status names the next step" wait_for status_is '.headline.advice == "Next: baton migrate mail"'
     ok "nothing moves" not run_baton failover mail
     change 'lab.power_off(lab.server01) lab.power_on(lab.server01)'
-    ok "the old server starts as before" wait_for 30 is 'return lab.server01.services.MailService.status' Running
+    ok "the old server starts as before" wait_for is 'return lab.server01.services.MailService.status' Running
     change 'lab.server01.nlb.state, lab.server02.faults["start-service"] = "Started", "denied"'
     ok "a migration fails after the switch" not answer_migrate
     ok "the old server still starts at boot" is 'return lab.server01.services.MailService.start' Automatic
@@ -97,10 +97,10 @@ existing_mail() {
     ok "the new downtime is asked for" printed "Inform your users, then confirm"
     ok "the standby has run for its licence" has_changed "server02: service MailService Running"
     change 'lab.server02.stops_at, lab.server02.delays.pool_cancel_request = 0, 0'
-    require "3: batond guards the pair" wait_for 120 is_guarded server01
-    ok "the watcher is armed" wait_for 120 status_is 'any(.nodes[].probes[]; .name == "watcher" and (.detail | test("^armed")))'
+    require "3: batond guards the pair" wait_for is_guarded server01
+    ok "the watcher is armed" wait_for status_is 'any(.nodes[].probes[]; .name == "watcher" and (.detail | test("^armed")))'
     change 'lab.power_off(lab.server01)'
-    ok "a dead server is replaced" wait_for 180 serves server02
+    ok "a dead server is replaced" wait_for serves server02
 }
 
 finished_pair() {
@@ -116,7 +116,7 @@ finished_pair() {
     ok "the changes on the server are rolled back" is 'return lab.server02.services.MailService.start' Automatic
     change 'lab.server02.nlb.initial = "Stopped"'
     start_batond
-    require "batond runs" wait_for 20 test -S "$work/control.sock"
+    require "batond runs" wait_for test -S "$work/control.sock"
     ok "a pair that works needs only the servers and the accounts" new --take-over "${share_login[@]}"
     ok "the pair is ready for a failover" printed "mail is ready for a failover"
     ok "the group uses the share from failoverConfig.xml" has '<share path="\\NAS01\SmarterMail" user="NAS01\mail"'
@@ -133,7 +133,7 @@ any_service() {
             host.ports = { { address = "0.0.0.0", port = 1433, service = "MSSQL$ERP" } }
         end'
     start_batond
-    require "batond runs" wait_for 20 test -S "$work/control.sock"
+    require "batond runs" wait_for test -S "$work/control.sock"
     ok "an unknown service is refused" refuses "server01 has no service Nothing" --unit Nothing
     ok "its data is not taken to be nowhere" refuses "Answer with --share" --unit 'SQL Server (ERP)' --address 127.0.0.100 --take-over
     require "any service, without NLB" new --unit 'SQL Server (ERP)' --address 127.0.0.100 --take-over --share none
@@ -142,7 +142,7 @@ any_service() {
         has '<service name="MSSQL$ERP" port="1433" expect="220"/>'
     ok "a drill" run_baton drill MSSQL --wait
     change 'lab.log, lab.server01.faults["start-service"] = {}, "denied" lab.crash(lab.server01, "MSSQL$ERP")'
-    ok "a service that can't be restarted moves, with its address" wait_for 180 has_changed \
+    ok "a service that can't be restarted moves, with its address" wait_for has_changed \
         "server01: address 127.0.0.100 removed.*server02: address 127.0.0.100/8 added; server02: service MSSQL.ERP Running"
 }
 
@@ -152,7 +152,7 @@ hyper_v() {
     change 'lab.two_vm = { name = "Bob\39s <2>", state = "Off", guest = "server02" }
         lab.hv01.vms = { { name = "server01", state = "Running", guest = "server01" }, lab.two_vm }'
     start_batond
-    require "batond runs" wait_for 20 test -S "$work/control.sock"
+    require "batond runs" wait_for test -S "$work/control.sock"
     ok "a virtual machine that is off is refused" refuses "the fence does not work for server02" "${options[@]}"
     change 'lab.two_vm.state = "Running"'
     ok "so is an unknown one" refuses "the fence does not work for server01" "${options[@]}" --set server01/vm=nosuch
@@ -164,7 +164,7 @@ hyper_v() {
     ok "a repetition" new "${options[@]}"
     ok "... changes nothing" printed "Nothing was changed"
     change 'lab.log, lab.server01.faults.down = {}, true'
-    ok "a silent server is turned off, and replaced" wait_for 180 has_changed \
+    ok "a silent server is turned off, and replaced" wait_for has_changed \
         "hv01: vm server01 Off.*server02: service MailService Running"
 }
 
@@ -209,7 +209,7 @@ new_cluster() {
     require "the printed commands work" paste_on server02
     ok "server02 has joined" nlb_is server02 "127.0.0.100 MULTICAST Single Stopped 2 Stopped"
     start_batond
-    require "batond runs" wait_for 20 test -S "$work/control.sock"
+    require "batond runs" wait_for test -S "$work/control.sock"
     ok "the pair is guarded" new "${options[@]}"
 }
 

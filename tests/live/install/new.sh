@@ -44,8 +44,8 @@ state() {
     done
 } 2>/dev/null
 is_as_before() { state | diff "$LAB_DIR/before" -; }
-refuses() { state >"$LAB_DIR/before" && ends "$@" && wait_for 60 is_as_before; } # and changes nothing
-serves() { wait_for 10 lab_served_by "$1" && ! lab_on "$2" systemctl is-active redis-server; } # SERVER OTHER
+refuses() { state >"$LAB_DIR/before" && ends "$@" && wait_for is_as_before; } # and changes nothing
+serves() { wait_for lab_served_by "$1" && ! lab_on "$2" systemctl is-active redis-server; } # SERVER OTHER
 start_afresh() {
     lab_on server03 sh -c 'systemctl --quiet disable --now batond; rm -rf /etc/baton/* /var/lib/baton/*'
     on_both lab_on sh -c "systemctl stop redis-server other; ip address flush to $LAB_FLOATING; : >~/.ssh/authorized_keys
@@ -87,7 +87,7 @@ check "... where it is not offered" refuses 0 "Self-fencing is not possible" "${
 check "another kind of fence refers to the manual" refuses 2 "baton-fencing(7)" "${flags[@]}" --fence http --yes
 
 manual_hold_key server02
-wait_for 60 lab_on server02 test -e /tmp/held && lab_on server03 sh -c 'kill "$(cat /run/new.pid)"' &&
+wait_for lab_on server02 test -e /tmp/held && lab_on server03 sh -c 'kill "$(cat /run/new.pid)"' &&
     lab_on server02 touch /tmp/released &
 check "a signal during the changes: all changes are undone" refuses 130 "All changes were undone" "${flags[@]}" --yes
 
@@ -133,7 +133,7 @@ check "rejecting a host key aborts" talk 1 "${as_root[@]:0:5}" ""
 check "Ctrl-C" talk 130 "${as_root[@]}" "floating address" $'\003'
 check "a user without sudo types one password" talk 1 "${as_root[@]:0:3}" bob "${as_root[@]:4:4}"
 check "... and reads what to do" grep -F "usermod -aG sudo bob" "$LAB_DIR/said"
-check "... none of these leaves anything" wait_for 60 is_as_before
+check "... none of these leaves anything" wait_for is_as_before
 OPTIONS="--address 10.77.1.100" check "as root, who corrects an option" talk 1 "${as_root[@]}" "in no network" "$two" \
     "own address" "$LAB_FLOATING" "[none]" "" "power fence" "" "[redis-server]" cache "Send messages" "" "Go ahead" y
 check "... and reads that the data would stay behind without a share" grep -F "cache can't fail over" "$LAB_DIR/said"
@@ -146,7 +146,7 @@ as_alice=("Which servers" "$one,$two" "[root]" alice "$key2" y "Password of alic
     "power fence" "" "[redis-server]" "" "Send messages" "" "take over redis-server.service on server02? [")
 state >"$LAB_DIR/before"
 check "declining the takeover aborts" talk 1 "${as_alice[@]}" n
-check "... leaves nothing" wait_for 60 is_as_before
+check "... leaves nothing" wait_for is_as_before
 check "as a user with sudo" talk 1 "${as_alice[@]}" '?' '</group>' y
 check "... who has no share either" grep -F "redis-server can't fail over" "$LAB_DIR/said"
 check "... both host keys were shown" has_text "$key1" "$LAB_DIR/said"

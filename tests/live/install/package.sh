@@ -42,7 +42,7 @@ END
 
 # Prints a value that changes with any move, restart or outage of the service.
 fingerprint() { echo "$(property records InvocationID) epoch $(lab_status .epoch) $(grep -c " down$" "$LAB_DIR/evidence/presence")"; }
-did_not_notice() { wait_for 90 lab_is_active server01 && still_prints "$before" fingerprint; }
+did_not_notice() { wait_for lab_is_active server01 && still_prints "$before" fingerprint; }
 
 # Rebuilds the packages with a higher version.
 make_upgrade() {
@@ -83,7 +83,7 @@ is_reached() { lab_baton preflight served --json | jq -e '.groups[0].checks[] | 
 check "root's preflight logs in with the daemon's key" is_reached
 lab_serve_on server01 # Baton itself would prefer the server that is not the controller.
 require "batond starts" on systemctl start batond
-require "server01 serves" wait_for 90 lab_all_well server01
+require "server01 serves" wait_for lab_all_well server01
 check "batond runs as baton, with one capability" on sh -c '
     [ "$(stat -c %U /proc/$1)" = baton ] && grep "^CapEff:.0*2000$" /proc/$1/status && grep "^CapBnd:.0*2000$" /proc/$1/status' \
     sh "$(property batond MainPID)"
@@ -91,7 +91,7 @@ check "batond runs as baton, with one capability" on sh -c '
 printf '#!/bin/sh\n{ id -un; cat /var/lib/baton/.ssh/id_ed25519; } >/var/lib/baton-hooks/said 2>&1\n' |
     lab_write server01 /etc/baton/hooks/paused.d/10-try 755
 lab_baton pause served --reason test >/dev/null
-check "a hook can't read the daemon's key" wait_for 10 on grep "Permission denied" /var/lib/baton-hooks/said
+check "a hook can't read the daemon's key" wait_for on grep "Permission denied" /var/lib/baton-hooks/said
 check "... it runs as a user of its own" on grep -x baton-hooks /var/lib/baton-hooks/said
 check '... which "baton hooks" names' on sh -c 'baton resume served && baton hooks | grep "run as baton-hooks\."'
 on sh -c 'useradd -G baton reader && useradd stranger'
@@ -99,9 +99,9 @@ check "a member of the group reads the status" as reader baton status
 check "... and can't act" not as reader baton pause served
 check "a user outside the group can't read the status" not as stranger baton status
 check "batond moves the service by ssh" lab_baton failover served --to server02 --wait
-check "server02 serves" wait_for 90 lab_all_well server02
+check "server02 serves" wait_for lab_all_well server02
 check "... and back" lab_baton failover served --to server01 --wait
-check "server01 serves" wait_for 90 lab_all_well server01
+check "server01 serves" wait_for lab_all_well server01
 
 # ---- Reloaded, restarted, upgraded --------------------------------------------------------------
 
@@ -136,5 +136,5 @@ check "apt purges the packages" on apt-get purge -y batond baton baton-doc
 check "nothing is left, no file and no user" on sh -c '
     ! getent passwd baton && ! getent group baton && ! getent passwd baton-hooks && ! getent group baton-hooks &&
     ! ls -d /etc/baton /var/lib/baton /var/lib/baton-hooks /run/baton /usr/share/baton /usr/share/doc/baton* 2>/dev/null | grep .'
-check "the service runs on, with its address" wait_for 10 lab_served_by server01
+check "the service runs on, with its address" wait_for lab_served_by server01
 check "... by the same process" still_prints "$before" property records InvocationID

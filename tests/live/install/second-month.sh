@@ -88,11 +88,11 @@ count "a standby differs, and is repaired"
 # ---- Planned work ----
 check "a server's name suggests --to" eval 'lab_baton failover server02 2>&1 | grep -e "--to server02"'
 require "maintenance" baton maintenance server01 --until 2h --reason "new disks"
-check "it covers both groups" wait_for 10 both_have 'runs on server02. server01 is in maintenance'
+check "it covers both groups" wait_for both_have 'runs on server02. server01 is in maintenance'
 check "one mail says that it was planned" messages_expect 'redis, web are up: planned'
 lab_reboot server01
 require "it ends" baton maintenance server01 --end
-check "the failback is announced" wait_for 40 status_has redis 'failback to server01 is due in .* at '
+check "the failback is announced" wait_for status_has redis 'failback to server01 is due in .* at '
 count "maintenance, with a reboot"
 require "a restart" baton restart redis
 check "the service stays on its server" said 'runs on server02'
@@ -108,10 +108,10 @@ count "accept a new host key"
 : >"$MAILBOX/closed"
 began=$EPOCHREALTIME
 lab_power_off server02
-require "Baton asks for a person" wait_for 60 both_have 'Is server02 off'
-require "the webhook says so" wait_for 30 grep -q 'ACTION NEEDED' -r "$MAILBOX"
+require "Baton asks for a person" wait_for both_have 'Is server02 off'
+require "the webhook says so" wait_for grep -q 'ACTION NEEDED' -r "$MAILBOX"
 for group in redis web; do require "$group fails over" baton confirm-stopped $group server02 --reason off; done
-require "server01 serves" lab_await_write 60
+require "server01 serves" lab_await_write
 outage=$(($(lab_outage "$began") / 1000))
 rm "$MAILBOX/closed"
 check "the first mail comes late" messages_expect 'a failure on server02'
@@ -123,7 +123,7 @@ count "a server of two groups dies, no fence"
 # ---- Servers come and go ----
 require "the dead server is replaced" with_login replace server02 "$(lab_address server04)"
 check "what was not reached is named" said 'could not reach or clean server02'
-check "the new one is ready" wait_for 20 both_have 'server04 is ready'
+check "the new one is ready" wait_for both_have 'server04 is ready'
 count "replace a dead server"
 before=$(on server03 'cksum /etc/baton/*.*')
 on server05 'usermod -u 871 redis'
@@ -132,7 +132,7 @@ check "that changes nothing" eval '[ "$before" = "$(on server03 "cksum /etc/bato
     on server05 "systemctl is-enabled web"'
 on server05 "usermod -u $uid redis" && commands=0 began=$EPOCHREALTIME
 require "a third server is added" with_login add "$(lab_address server05)"
-check "it is ready" wait_for 20 both_have 'server04 and server05 are ready'
+check "it is ready" wait_for both_have 'server04 and server05 are ready'
 count "add a server"
 on server05 'rm -r /etc/ssh/ssh_host_* ~/.ssh /var/lib/baton-f*; ssh-keygen -q -t ed25519 -N "" -f /etc/ssh/ssh_host_ed25519_key'
 lab_reboot server05
@@ -151,13 +151,13 @@ count "remove the active server"
 # ---- An upgrade, a stop, and a lost controller ----
 on server03 'sed -i "0,/^[^#]/s,^[^#],: >/run/corrected\n&," $(find /usr -path "*/baton/lua/scripts/systemd/stop.sh")
     systemctl restart batond'
-require "batond is back" wait_for 60 lab_all_well server04
+require "batond is back" wait_for lab_all_well server04
 require "a stop" baton stop redis --reason "new storage"
 check "it has used the upgraded script" on server04 '[ -e /run/corrected ]'
 check "one mail" messages_expect 'planned work: stop'
 check "a pause does not end the stop" not lab_baton pause redis
 on server03 'systemctl restart batond'
-check "it stays stopped" eval 'wait_for 30 lab_is_in_state server04 Standby && lab_headline_has "^redis is stopped" && not lab_served'
+check "it stays stopped" eval 'wait_for lab_is_in_state server04 Standby && lab_headline_has "^redis is stopped" && not lab_served'
 require "a start" baton start redis
 count "stop and start a service"
 
@@ -167,7 +167,7 @@ on server03 'systemctl stop batond; rm -r /etc/baton/* /var/lib/baton/*'
 require "the controller is rebuilt" manual_type server03 baton-servers.7 restore
 commands=$(manual_example baton-servers.7 guide restore | wc -l)
 for group in redis web; do
-    check "it guards $group again" wait_for 60 on server03 "baton status $group | grep -E 'runs on server04. server05 is (ready|healthy)'"
+    check "it guards $group again" wait_for on server03 "baton status $group | grep -E 'runs on server04. server05 is (ready|healthy)'"
 done
 count "rebuild the controller"
 
@@ -176,7 +176,7 @@ require "a group is stopped and removed" eval 'baton stop web && baton remove we
 check "its address is gone, the key is not" on server04 "! ip address | grep $LAB_NET.101 && grep baton ~/.ssh/authorized_keys"
 check "one mail" messages_expect 'web is no longer monitored: planned'
 count "remove a group and its service"
-check "the webhook got all but the test" wait_for 10 eval '[ "$(messages_count post)" = $((MAILS_READ - 1)) ]'
+check "the webhook got all but the test" wait_for eval '[ "$(messages_count post)" = $((MAILS_READ - 1)) ]'
 require "the last group is removed" baton remove redis --yes
 check "the service's fate is stated" said 'KEEPS RUNNING on server04'
 check "one mail" messages_expect 'redis is no longer monitored: planned'
@@ -185,5 +185,5 @@ rm "$LAB_DIR/server03/runs-batond"
 [ "$from" = tree ] || check "nothing is left on the controller" on server03 '! ls -d /etc/baton /var/lib/baton* 2>/dev/null | grep .'
 commands=$((commands + 1))
 check "nothing is left on the servers" lab_parallel "server04 server05" is_clean
-check "the service never noticed" eval 'lab_await_write 5 && [ "$(lab_outage "$began")" -lt 2000 ]'
+check "the service never noticed" eval 'lab_await_write && [ "$(lab_outage "$began")" -lt 2000 ]'
 count "uninstall"

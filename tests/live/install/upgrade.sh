@@ -50,12 +50,12 @@ runs_new_program() { print_program "$1" | grep '/batond$'; }
 
 # Prints a value that changes with any move, restart or outage of the service.
 fingerprint() { echo "$(lab_on "$active" systemctl show -p InvocationID records) $(grep -c " down$" "$LAB_DIR/evidence/presence")"; }
-is_untouched() { wait_for 90 lab_all_well "$active" && diff <(echo "$before") <(fingerprint); }
-move_to() { lab_baton failover --to "$1" --wait && wait_for 90 lab_all_well "$1" && active=$1 && before=$(fingerprint); }
+is_untouched() { wait_for lab_all_well "$active" && diff <(echo "$before") <(fingerprint); }
+move_to() { lab_baton failover --to "$1" --wait && wait_for lab_all_well "$1" && active=$1 && before=$(fingerprint); }
 
 upgrade() { # SERVER
     check "the packages of $1 are upgraded" install_packages "$1" packages
-    check "... the new batond runs" wait_for 60 runs_new_program "$1"
+    check "... the new batond runs" wait_for runs_new_program "$1"
     : >"$LAB_DIR/$1/runs-batond" # The lab judges the status of the new version only.
     check "... the service was not interrupted" is_untouched
 }
@@ -94,9 +94,9 @@ printf '#!/bin/sh\necho "$BATON_NEW_NODE" >/var/lib/baton-hooks/moved\n' |
     lab_write server03 /etc/baton/hooks/completed.d/10-own 755
 echo "<baton>$(print_group '<ssh user="root"/>' server01 server02)</baton>" | lab_write server03 /etc/baton/baton.xml
 require "version $VERSION starts" lab_on server03 systemctl start batond
-require "... and adopts the service" wait_for 90 lab_all_well server01
+require "... and adopts the service" wait_for lab_all_well server01
 require "... and starts it on server02" move_to server02
-require "... and bars server01" wait_for 60 lab_on server01 sh -c 'systemctl show -p DropInPaths records | grep baton'
+require "... and bars server01" wait_for lab_on server01 sh -c 'systemctl show -p DropInPaths records | grep baton'
 upgrade_with_bad_policy server03
 # The standby is asked to start the service throughout the upgrade, also after a reload of its unit files.
 lab_on server01 systemd-run --quiet --unit intruder timeout 300 sh -c \
@@ -107,7 +107,7 @@ check "the standby can't start the service" lab_on server01 sh -c 'systemctl sta
 check "the owner has the permit" lab_on server02 sh -c 'find /run/baton-permit -type f | grep .'
 check "the service was still not interrupted" is_untouched
 check "the new version moves what the old one has started" move_to server01
-check "the own hook still runs" wait_for 30 lab_on server03 grep -x server01 /var/lib/baton-hooks/moved
+check "the own hook still runs" wait_for lab_on server03 grep -x server01 /var/lib/baton-hooks/moved
 printf '[Service]\nExecStartPre=/bin/false\n' | lab_write server01 /etc/systemd/system/records.service.d/broken.conf
 lab_on server01 sh -c 'systemctl daemon-reload; systemctl kill -s KILL records'
-check "a service that breaks fails over" wait_for 120 eval 'lab_is_active server02 && lab_served_by server02'
+check "a service that breaks fails over" wait_for eval 'lab_is_active server02 && lab_served_by server02'

@@ -15,9 +15,9 @@ remember_files
 
 hold_copies
 in_background migrate --yes
-check "a copy is under way" wait_for 120 copy_waits
+check "a copy is under way" wait_for copy_waits
 { kill -9 $background && wait $background; } 2>/dev/null
-check "Baton is killed: the copy ends with it" wait_for 20 not copy_waits
+check "Baton is killed: the copy ends with it" wait_for not copy_waits
 release_copies
 check "nothing of the servers was changed" servers_unchanged
 check "the next run resumes up to the downtime prompt" exits 1 migrate --yes
@@ -27,19 +27,19 @@ check "nothing half-copied is left" test -z "$(find "$share" -name '.*.??????' !
 reset_servers
 hold_copies
 in_background migrate --yes
-check "another copy is under way" wait_for 120 copy_waits
+check "another copy is under way" wait_for copy_waits
 check "a concurrent baton migrate is refused" exits 1 migrate --yes
 check "and says why" printed "another baton init or migrate runs"
 kill -INT $background
 check "SIGINT stops the migration" background_exits 1
 check "and says how to go on" printed "To continue: baton migrate mail"
-check "the copy has ended" wait_for 20 not copy_waits
+check "the copy has ended" wait_for not copy_waits
 release_copies
 
 reset_servers
 hold_copies
 in_background migrate --yes
-check "a third copy is under way" wait_for 120 copy_waits
+check "a third copy is under way" wait_for copy_waits
 lab_on server01 umount -l $LAB_SHARE
 release_copies
 check "the share vanishes: it fails" background_exits 1

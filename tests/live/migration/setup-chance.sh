@@ -172,7 +172,7 @@ run_once() { # ARGUMENT…: sets `code` to the exit status
     begun=$! code='' struck=''
     disown "$begun" # or the shell would report it as killed
     exec 4<"$LAB_DIR/out" # a file, not a pipe: bash may crash if a signal arrives during a blocking read
-    wait_for 20 test -s "$LAB_DIR/controller/pid1"
+    wait_for test -s "$LAB_DIR/controller/pid1"
     while [ -z "$code" ]; do
         inject_due_faults $step
         if read -r line <&4; then
@@ -278,7 +278,7 @@ all_is_well() {
     host=server01
     { runs server01 && ! runs server02; } || host=server02
     serves $host || fail "after $verb nobody serves"
-    ! { runs server01 && runs server02; } || fail "after $verb both serve"
+    promise eval '! { runs server01 && runs server02; }' || fail "after $verb both serve"
     lab_on $host systemctl stop smartermail
     root=$(diary | awk '$1 == "began" { root = $3 } END { print root }')
     accepted >"$LAB_DIR/accepted"

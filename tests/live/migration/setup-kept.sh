@@ -131,7 +131,7 @@ reset_servers
 check "migrate runs up to the downtime prompt" exits 1 migrate --yes
 hold_copies "[ . -ef $LAB_SHARE/Service ]" # blocks the copy of the system files, which follows the mail
 in_background migrate --yes
-check "the last copy has been made" wait_for 60 copy_waits
+check "the last copy has been made" wait_for copy_waits
 echo "came by hand" >"$mail/$users/by-hand" && release_copies
 check "migrate fails if mail arrives on the old disk after the last copy" background_exits 1
 check "the error names the changed folder" printed "/Users): run the command again"
@@ -200,7 +200,7 @@ for signal in INT HUP KILL; do
     check "$signal: migrate runs up to the downtime prompt" exits 1 migrate --yes
     lab_write server01 /run/hold/unit </dev/null
     in_background migrate --yes
-    check "$signal: the service is being stopped" wait_for 30 is_stopping
+    check "$signal: the service is being stopped" wait_for is_stopping
     { kill -$signal $background && lab_on server01 rm /run/hold/unit && wait $background; } 2>/dev/null
     check "$signal: the undo succeeds" exits 0 migrate --undo --yes
     check "$signal: server01 serves" serves server01
@@ -211,7 +211,7 @@ check "migrate runs up to the licence prompt for server02" eval 'exits 1 migrate
 lab_write server01 /run/hold/unit </dev/null
 in_background migrate --yes
 check "the service moves back to server01" \
-    wait_for 60 grep -q "^done  *[0-9/]* SmarterMail stopped again" "$LAB_DIR/background"
+    wait_for grep -q "^done  *[0-9/]* SmarterMail stopped again" "$LAB_DIR/background"
 kill -INT $background && lab_on server01 rm /run/hold/unit
 check "after SIGINT, migrate continues until a server serves" background_exits 1
 check "server01 serves" serves server01

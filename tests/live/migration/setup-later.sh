@@ -42,9 +42,9 @@ check "migrate" accept_prompts migrate
 echo weeks >"$share/$users/weeks" && set_mail_owner "$share/$users/weeks"
 hold_copies
 in_background migrate --undo --yes
-check "the undo is copying mail back" wait_for 60 copy_waits
+check "the undo is copying mail back" wait_for copy_waits
 kill -INT $background
-check "the undo stops" wait_for 30 grep -q '^stopped' "$LAB_DIR/background"
+check "the undo stops" wait_for grep -q '^stopped' "$LAB_DIR/background"
 kill -INT $background && kill -TERM $background && kill -HUP $background
 check "SIGINT stops the undo" background_exits 1
 check "... and starts the service" printed "the service runs again, from the share"

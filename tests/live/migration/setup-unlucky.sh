@@ -14,7 +14,7 @@ setup_up
 check "migrate runs up to the downtime prompt" exits 1 migrate --yes
 hold_copies '! ss -Hltn sport 25 | grep -q .' # in the last pass only
 in_background migrate --yes
-check "the last copy is being made" wait_for 60 copy_waits
+check "the last copy is being made" wait_for copy_waits
 lab_on server01 systemctl start smartermail
 echo accepted >"$mail/$users/accepted.eml" && set_mail_owner "$mail/$users/accepted.eml"
 lab_on server01 systemctl stop smartermail
@@ -26,7 +26,7 @@ check "the late mail is on the share" test -e "$share/$users/accepted.eml"
 
 hold_copies
 in_background migrate --undo --yes
-check "the undo is copying mail back" wait_for 60 copy_waits
+check "the undo is copying mail back" wait_for copy_waits
 lab_on server01 systemctl start smartermail
 echo accepted >"$share/$users/later.eml" && set_mail_owner "$share/$users/later.eml"
 release_copies

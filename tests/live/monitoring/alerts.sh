@@ -84,7 +84,7 @@ YML
     prometheus-alertmanager --config.file="$work/alertmanager.yml" --storage.path="$work/manager" \
         --web.listen-address="127.0.0.1:$am" --cluster.listen-address= >"$work/manager.log" 2>&1 &
     manager=$!
-    wait_for 30 listens || fail "Alertmanager does not start"
+    wait_for listens || fail "Alertmanager does not start"
 }
 
 certificate=$work/state/api.crt
@@ -93,16 +93,16 @@ certificate=$work/state/api.crt
 
 configure command
 start_daemon command.log
-wait_for 20 owner_is server01 || fail "server01 is not adopted"
-wait_for 20 answers || fail "the API does not answer"
+wait_for owner_is server01 || fail "server01 is not adopted"
+wait_for answers || fail "the API does not answer"
 start_manager
 fire ServiceDown 127.0.0.1:25
-check "the alarm moves nothing" wait_for 20 owner_is server02
+check "the alarm moves nothing" wait_for owner_is server02
 check "the history does not name the sender" history_has "server01 is down, says Alertmanager (alertmanager via API from 127.0.0.1): ServiceDown"
 
 # Alertmanager repeats the alert every second, which must cause no further move. Resolving it moves the service back.
 fire ServiceDown 127.0.0.1:25 "$(date -u +%Y-%m-%dT%H:%M:%S.%3NZ)"
-check "the all-clear moves nothing back" wait_for 20 owner_is server01
+check "the all-clear moves nothing back" wait_for owner_is server01
 run_baton history --json >"$work/history.json"
 check "a repeated alarm moved it again" jq -e '
     [if type == "array" then . else .rows end | .[] | select(.kind == "grant")] | length == 3' "$work/history.json" >/dev/null
@@ -115,10 +115,10 @@ answer=$(post "access_token=$token&source=PRTG&status=Warning&host=127.0.0.1&nam
 check "a warning is not ignored" gets 200 'neither down nor clear'
 answer=$(post "access_token=$token&source=PRTG&status=Down&host=127.0.0.1&name=2041&text=Port 25: no answer")
 check "the form of PRTG is not understood" gets 200 '"result":"moves"'
-check "the alarm of PRTG moves nothing" wait_for 20 owner_is server02
+check "the alarm of PRTG moves nothing" wait_for owner_is server02
 answer=$(post "access_token=$token&source=SolarWinds&status=clear&host=server01&name=2041")
 check "the form of SolarWinds is not understood" gets 200 '"result":"moves"'
-check "its all-clear moves nothing back" wait_for 20 owner_is server01
+check "its all-clear moves nothing back" wait_for owner_is server01
 
 # ---- Unauthorised senders and invalid alerts
 
@@ -138,7 +138,7 @@ stop_daemon
 configure ignore
 rm -rf "$work/state"
 start_daemon ignore.log
-wait_for 20 owner_is server01 || fail "server01 is not adopted"
+wait_for owner_is server01 || fail "server01 is not adopted"
 run_baton alert files down --node server01 --reason 'port 25 does not answer' >"$work/said" || fail "baton alert is refused"
 check "the output does not say how to enable moves by alerts" grep -q 'the alarm causes no move: .*"command"' "$work/said"
 check "the history does not have the alert" history_has 'via the command line): port 25 does not answer'

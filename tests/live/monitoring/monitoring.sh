@@ -76,7 +76,7 @@ mailed() { grep -qxF "$1" "$work/nagios/mails" 2>/dev/null; }
 nagios_mails() { # SUBJECT
     nagios4 "$work/nagios/main.cfg" >"$work/nagios/out" 2>&1 &
     nagios=$!
-    verdict "Nagios mails: $1" "$(wait_for 30 mailed "$1" || tail "$work/nagios/log")"
+    verdict "Nagios mails: $1" "$(wait_for mailed "$1" || tail "$work/nagios/log")"
     end_nagios
 }
 nagios_mails "PROBLEM: Baton mail is CRITICAL"
@@ -94,7 +94,7 @@ check_prints() { # EXIT_CODE PATTERN
 }
 
 follows() { # NAME EXIT_CODE PATTERN
-    verdict "check: $1" "$(wait_for 20 check_prints "$2" "$3" || { run_baton check && echo "ended with $?"; })"
+    verdict "check: $1" "$(wait_for check_prints "$2" "$3" || { run_baton check && echo "ended with $?"; })"
 }
 
 fresh_nodes
@@ -104,13 +104,13 @@ port=$((12000 + $$ % 20000))
 sed -i "s,<control ,<api address=\"127.0.0.1\" port=\"$port\"/>&," "$work/baton.xml"
 follows "no daemon" 3 "UNKNOWN - can't reach batond at .*To do: "
 start_daemon batond.log
-wait_for 20 owner_is server01 || fail "server01 is not adopted"
+wait_for owner_is server01 || fail "server01 is not adopted"
 follows "all is well" 0 "OK - files runs on server01. server02 is ready.* \| 'active'=1;;1:;0;1 .*'health'=[0-9.]+s"
 run_baton pause files --reason "disk | work" >/dev/null
 follows "a pause" 1 "WARNING - files runs on server01. Baton is paused.*disk / work.*baton resume files \| 'active'=1"
 run_baton resume files >/dev/null
 rm "$work/nodes/server01.ok"
-wait_for 20 owner_is server02 || fail "it does not fail over"
+wait_for owner_is server02 || fail "it does not fail over"
 follows "a standby that is not healthy" 1 "WARNING - files runs on server02. .*Repair server01"
 run_baton check files --format prtg >"$work/prtg.json"
 verdict "PRTG's channels and their lookups" "$(
@@ -140,7 +140,7 @@ export_node() {
     prometheus-node-exporter --web.listen-address=127.0.0.1:$((port + 2)) --collector.disable-defaults \
         --collector.textfile --collector.textfile.directory="$work/textfile" 2>"$work/node-exporter.log" &
     local exporter=$!
-    wait_for 20 exported
+    wait_for exported
     kill $exporter
     wait $exporter 2>/dev/null
     verdict "node_exporter exports Baton's metrics" "$(grep -q '^baton_group_epoch{' "$work/exported" || head -n 5 "$work/exported")"
@@ -182,7 +182,7 @@ query_all() {
 query() { query_all <<<"$1"; }
 # shellcheck disable=SC2317  # called by wait_for
 scraped() { [ "$(query 'sum(count_over_time(baton_build_info[1m])) >= bool 3')" = 1 ]; }
-wait_for 60 scraped || fail "Prometheus does not get the metrics"
+wait_for scraped || fail "Prometheus does not get the metrics"
 
 # Prints the dashboard and alert expressions, with Grafana's variables replaced.
 # shellcheck disable=SC2016  # $group is for Grafana

@@ -31,7 +31,7 @@ fi
 messages_listen
 lab_configure fence=hook failback=false
 sed -i "s,<group ,<notify mail='ops@example.com' server='$MAIL_SERVER'/>&," "$LAB_DIR/controller/baton.xml"
-lab_serve_on server01 >/dev/null && lab_start_batond && wait_for 90 lab_all_well server01 || lab_broken "no service"
+lab_serve_on server01 >/dev/null && lab_start_batond && wait_for lab_all_well server01 || lab_broken "no service"
 
 incidents() { lab_baton history "$LAB_GROUP" --incidents --json | jq -e "[.incidents[] | select(.node == null)] | $1"; }
 has_ended() { incidents "length == $1 and .[-1].ended_ms != null" >/dev/null; }
@@ -40,7 +40,7 @@ has_mailed_outage() {
     local ms words
     ms=$(incidents '.[-1].outage_ms') words="about $(((ms + 500) / 1000)) s"
     [ "$ms" -ge 1000 ] || words='less than 1 s'
-    wait_for 60 messages_expect "(resolved|still needs repair).*Cause: [^:]*$1.*Outage: $words"
+    wait_for messages_expect "(resolved|still needs repair).*Cause: [^:]*$1.*Outage: $words"
 }
 is_metric_right() {
     local seconds
@@ -51,35 +51,35 @@ is_metric_right() {
 is_probe_old() { [ "$kind" = nginx ] || lab_status 'any(.nodes[].probes[]; .name == "smtp" and .age_ms > 10000)'; }
 
 count=$(incidents length)
-ends() { require "$1 ends" wait_for 90 has_ended $((++count)); }
+ends() { require "$1 ends" wait_for has_ended $((++count)); }
 
-wait_for 40 is_probe_old && lab_kill_service server01
+wait_for is_probe_old && lab_kill_service server01
 ends "a kill"
 check "... its cause is the kill" has_cause ' on server01 was killed'
 check "... a message has that outage and cause" has_mailed_outage 'on server01 was killed'
 check "... and says what to do" grep -r '^Nothing is urgent.*logs of server01' "$MAILBOX"
 
 if lab_is_active server02; then # A hot standby takes over if the restart is too slow.
-    wait_for 60 lab_all_well server02 && lab_baton failback --wait >/dev/null
+    wait_for lab_all_well server02 && lab_baton failback --wait >/dev/null
     ends "a move back"
 fi
 
-wait_for 60 lab_all_well server01 && lab_baton failover --wait >/dev/null
+wait_for lab_all_well server01 && lab_baton failover --wait >/dev/null
 ends "a planned move"
 
-wait_for 60 lab_all_well server02 && lab_reboot server02
+wait_for lab_all_well server02 && lab_reboot server02
 ends "a reboot"
 check "... its cause is the reboot" has_cause '^"server02 .*rebooted'
 check "... a message has that outage and cause" has_mailed_outage 'server02 .*rebooted'
 
-wait_for 90 lab_all_well server01 && wait_for 40 is_probe_old && lab_power_off server01
+wait_for lab_all_well server01 && wait_for is_probe_old && lab_power_off server01
 ends "a power cut"
 check "... its cause is the server" has_cause '^"server01 .*lost power'
 check "... a message has that outage and cause" has_mailed_outage 'server01 .*lost power'
 
 check "no outage is only an upper bound" incidents 'all(.outage_at_most == null)'
 check "the metric is the sum of the history" is_metric_right
-lab_await_write 30 && lab_read_incidents
+lab_await_write && lab_read_incidents
 check "each outage is within 2 s of the client's" "$LAB_HERE/judge" history "$LAB_DIR/evidence" 2
 lab_baton history "$LAB_GROUP"
 "$LAB_HERE/judge" moves "$LAB_DIR/evidence"

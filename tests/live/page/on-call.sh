@@ -53,11 +53,11 @@ if [ -n "$pool" ]; then
     (umask 022 && print_config first "$(find_port)" north >"$work/first.xml")
     "$build/core/programs/batond/batond" --config "$work/first.xml" 2>"$work/first.log" &
     others+=($!)
-    wait_for 60 runs_both first || fail "the first controller does not run the groups"
+    wait_for runs_both first || fail "the first controller does not run the groups"
 fi
 print_config control "$port" south >"$work/baton.xml"
 start_daemon batond.log
-wait_for 60 runs_both control || fail "the groups are not adopted"
+wait_for runs_both control || fail "the groups are not adopted"
 BATON_SOCKET=$work/control.sock BATOND=$daemon TMPDIR=$work \
     timeout -k 5 600 node "$here/../page/on-call.mjs" "https://127.0.0.1:$port/" "$work/nodes" "$build/tools/baton/baton" "$(command -v chromium)" &
 others+=($!)

@@ -25,7 +25,7 @@ sed -i "s,<hooks ,<api address=\"127.0.0.1\" port=\"$port\"/>\n  &,; s,</policy>
 sed -i 's,</policy>,<set name="volume" value="true"/>&,' "$work/baton.xml"
 touch "$work/nodes/server01.volume"
 start_daemon batond.log
-wait_for 20 owner_is server01 || fail "server01 is not adopted"
+wait_for owner_is server01 || fail "server01 is not adopted"
 BATON_SOCKET=$work/control.sock BATOND=$daemon TMPDIR=$work \
     timeout -k 5 280 node "$here/../page/${2:-drive.mjs}" "https://127.0.0.1:$port/" "$work/nodes" \
     "$build/tools/baton/baton" "$chromium" &

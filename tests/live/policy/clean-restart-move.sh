@@ -12,5 +12,5 @@ use_own_policy <<'END'
 END
 lab_guard fence=hook every=1
 lab_on server01 touch /var/log/full
-check "server02 takes over in the end" wait_for 90 lab_is_active server02
+check "server02 takes over in the end" wait_for lab_is_active server02
 check "after a clean-up and a restart" grep -qz 'clean up.*restart in place.*start records.service on server01.*failover' <(lab_log controller)

@@ -14,6 +14,6 @@ lab_guard "${LAB_QUICK[@]}" clock_every=1 fence=hook restarts=1
 
 began=$EPOCHREALTIME
 lab_on server01 touch /run/stepped
-require "Baton notices the step" wait_for 30 lab_log_has 'clock ok → fail'
+require "Baton notices the step" wait_for lab_log_has 'clock ok → fail'
 check "server01 stays active" not wait_for 15 not lab_is_in_state server01 Active
 check "the service was not touched" lab_untouched_since "$began"

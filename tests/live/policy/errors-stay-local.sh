@@ -19,22 +19,22 @@ good='{"db": {"length": 3}}'
 lab_each set_page "$good"
 lab_guard fence=hook every=1
 check "a reload accepts the running policy" lab_baton reload
-check "a missing program is a warning" wait_for 30 lab_headline_has "the probe tool has no result.*not found"
+check "a missing program is a warning" wait_for lab_headline_has "the probe tool has no result.*not found"
 lab_each lab_on ln -s /bin/true /opt/tool
-check "which ends with its cause" wait_for 30 lab_headline_has "server02 is ready"
+check "which ends with its cause" wait_for lab_headline_has "server02 is ready"
 
 set_page server02 '{"fault": "silence"}'
-check "so is a function without a result" wait_for 30 lab_headline_has "On server02, the probe app has no result.*no page"
+check "so is a function without a result" wait_for lab_headline_has "On server02, the probe app has no result.*no page"
 set_page server02 '{}'
-check "a missing field is shown with its line" wait_for 30 shows_error own.lua:7
+check "a missing field is shown with its line" wait_for shows_error own.lua:7
 set_page server02 "$good"
-check "the error ends with its cause" wait_for 30 shows_error none
+check "the error ends with its cause" wait_for shows_error none
 set_page server02 '{"fault": "global"}'
-check "a forgotten local is shown" wait_for 30 shows_error own.lua:4
+check "a forgotten local is shown" wait_for shows_error own.lua:4
 check "an operator can move the service" lab_baton failover --wait
 set_page server02 '{"fault": "loop"}'
-check "an endless loop is shown" wait_for 30 shows_error own.lua:5
+check "an endless loop is shown" wait_for shows_error own.lua:5
 set_page server01 '{"fault": "leak"}'
-check "a memory leak is reported" wait_for 60 lab_log_has own.lua:6
+check "a memory leak is reported" wait_for lab_log_has own.lua:6
 lab_power_off server02
-check "server01 takes over" wait_for 60 lab_is_active server01
+check "server01 takes over" wait_for lab_is_active server01

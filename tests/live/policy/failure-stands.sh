@@ -13,24 +13,24 @@ END
 # shellcheck disable=SC2317 # lab_guard calls it.
 lab_configure() { lab_group_xml "$@" | sed 's|<policy file="[^"]*"|<policy file="own.lua"|' | lab_configure_groups; }
 lab_guard every=0.5 timeout=3 failback_after=2
-require "the port probe has passed" wait_for 30 lab_log_has "service unknown → ok"
+require "the port probe has passed" wait_for lab_log_has "service unknown → ok"
 
 refuses_failback() { lab_baton status --why | grep 'is unrepaired; repair it'; }
 
 lab_kill_service server01
-require "the repair cures the service" wait_for 40 lab_log_has "Degraded → Active"
+require "the repair cures the service" wait_for lab_log_has "Degraded → Active"
 check "it ran once" test "$(lab_log_has 'own restart on server01 begins' | wc -l)" = 1
 check "the service stays" lab_is_active server01
 
 extend_unit server01 'ExecStartPre=test -e /run/repaired' '[Unit]' StartLimitIntervalSec=0
 lab_kill_service server01
-require "server02 takes over" wait_for 60 lab_is_active server02
-check "the failback is refused" wait_for 20 refuses_failback
+require "server02 takes over" wait_for lab_is_active server02
+check "the failback is refused" wait_for refuses_failback
 check "the headline names the node" lab_headline_has "server01 is unrepaired"
 check "an operator's failback fails" not lab_baton failback --wait
-require "the service returns" wait_for 20 lab_is_active server02
-require "the failback is still refused" wait_for 20 refuses_failback
+require "the service returns" wait_for lab_is_active server02
+require "the failback is still refused" wait_for refuses_failback
 
 lab_on server01 touch /run/repaired
 check "an operator's failback succeeds after the repair" lab_baton failback --wait
-check "all is well" wait_for 20 lab_headline_has "server02 is ready"
+check "all is well" wait_for lab_headline_has "server02 is ready"

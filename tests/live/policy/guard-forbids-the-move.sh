@@ -15,8 +15,8 @@ check "a setting that the policy ignores is refused" grep 'baton.xml:[0-9]*: .*f
 lab_guard fence=hook
 lab_on server01 chmod -x /opt/record-server
 lab_kill_service server01
-check "the alarm names the guard and the command" wait_for 90 lab_log_has 'baton failover.*own.lua:2'
+check "the alarm names the guard and the command" wait_for lab_log_has 'baton failover.*own.lua:2'
 check "the service has not moved" not lab_log_has 'failover begins'
 touch "$LAB_DIR/may-move"
-check "server02 takes over when the arbiter agrees" wait_for 60 lab_is_active server02
+check "server02 takes over when the arbiter agrees" wait_for lab_is_active server02
 check "the history names the transition" grep -q 'FailingOver, .*own.lua:2' <(lab_baton history --events)

@@ -34,7 +34,7 @@ require "batond starts" lab_start_batond
 
 has_status() { LAB_GROUP=$1 lab_status ".nodes[0] | debug | $2"; }
 for name in sql web; do
-    require "all probes of $name pass" wait_for 60 has_status $name '.state == "Active" and .healthy == "yes"'
+    require "all probes of $name pass" wait_for has_status $name '.state == "Active" and .healthy == "yes"'
 done
 # Without grant tables, MariaDB accepts the two logins of baton-probe after the start, and logs their end.
 has_complained() {
@@ -47,19 +47,19 @@ fill() {
     lab_on server01 systemd-run --quiet --collect --unit=burst sh -c \
         'for i in $(seq 12); do mariadb --skip-reconnect -e "DO sleep(300)" & done; wait'
 }
-empty() { lab_on server01 systemctl stop burst && wait_for 30 is_sound; }
+empty() { lab_on server01 systemctl stop burst && wait_for is_sound; }
 is_sound() { has_status sql '.healthy == "yes" and all(.probes[]; .warning | not)'; }
 pid=$(lab_on server01 systemctl show -p MainPID sql)
 fill
-check "a full MariaDB is a warning" wait_for 30 has_status sql 'any(.probes[]; .warning)'
+check "a full MariaDB is a warning" wait_for has_status sql 'any(.probes[]; .warning)'
 check "... which ends" empty
 sed -i "s,name='sql.service',& check='mariadb -e \"DO 1\"'," "$LAB_DIR/controller/baton.xml"
-lab_baton reload && wait_for 30 has_status sql 'any(.probes[]; .name == "check" and .detail == "exit 0")' && fill
-check "so it is for a check" wait_for 30 has_status sql 'any(.probes[]; .warning and .run > 5 and .name == "check")'
+lab_baton reload && wait_for has_status sql 'any(.probes[]; .name == "check" and .detail == "exit 0")' && fill
+check "so it is for a check" wait_for has_status sql 'any(.probes[]; .warning and .run > 5 and .name == "check")'
 check "... and MariaDB is left alone" lab_on server01 sh -c "systemctl show -p MainPID sql | grep -x $pid"
 empty
 
 lab_on server01 systemctl kill --signal=STOP sql web
 for name in sql web; do
-    check "Baton finds that $name hangs" wait_for 60 has_status $name '.healthy == "no"'
+    check "Baton finds that $name hangs" wait_for has_status $name '.healthy == "no"'
 done

@@ -21,7 +21,7 @@ status_says() { lab_baton status | has_text "$1"; }
 require "baton new guards it" lab_ask guard
 : >"$LAB_DIR/server03/runs-batond"
 check "baton new names the package" has_text "on server01: apt install perl; on server02: apt install perl" <"$LAB_DIR/said"
-require "server02 is ready" wait_for 60 lab_status '.ready == ["server02"]'
-check "the status names what Baton can't see" wait_for 60 status_says \
+require "server02 is ready" wait_for lab_status '.ready == ["server02"]'
+check "the status names what Baton can't see" wait_for status_says \
     "without perl on server01 and server02, Baton can't see a crash at once"
 check "a planned move is not held back" lab_ask lab_baton failover --wait

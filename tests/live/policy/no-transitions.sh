@@ -12,8 +12,8 @@ END
 lab_guard fence=hook
 lab_on server01 chmod -x /opt/record-server
 lab_kill_service server01
-check "the hook pauses the group" wait_for 90 lab_status '.paused'
+check "the hook pauses the group" wait_for lab_status '.paused'
 check "the service has not moved" not lab_log_has 'failover begins'
 lab_baton resume
-check "an operator can move it" wait_for 30 lab_baton failover --wait
-check "server02 serves" wait_for 30 lab_served_by server02
+check "an operator can move it" wait_for lab_baton failover --wait
+check "server02 serves" wait_for lab_served_by server02

@@ -54,29 +54,29 @@ manual_example $PAGE file 50-keep-out | add_hook completed.d/50-keep-out
 lab_write server03 /etc/baton/own.lua <<<'return policy {}'
 configure && lab_serve_on server01 >/dev/null && : >"$LAB_DIR/server03/runs-batond" || lab_broken "can't start the service"
 require "batond starts" lab_on server03 systemctl start batond
-require "server01 is active" wait_for 90 lab_all_well server01
-check "the name points at server01" wait_for 20 name_is server01
-check "server01 is MASTER" wait_for 30 has_role server01 MASTER
-check "server02 is BACKUP" wait_for 30 has_role server02 BACKUP
+require "server01 is active" wait_for lab_all_well server01
+check "the name points at server01" wait_for name_is server01
+check "server01 is MASTER" wait_for has_role server01 MASTER
+check "server02 is BACKUP" wait_for has_role server02 BACKUP
 
 # ---- A power cut, while the DNS server is away, on_gain fails, and hooks may give no command ----
 
 lab_on server03 touch /etc/dns-is-away
 lab_on server02 touch /etc/refuse
 lab_power_off server01
-require "Baton waits for a person" wait_for 90 status_has confirm-stopped
+require "Baton waits for a person" wait_for status_has confirm-stopped
 lab_baton confirm-stopped "$LAB_GROUP" server01 --reason "it is off"
-require "server02 takes over" wait_for 90 lab_is_active server02
-check "the status has the DNS hook's last line" wait_for 30 status_has '40-dns.*the DNS server does not answer'
-check "and the way to allow a command" wait_for 30 status_has '50-keep-out.*role="operator"'
-check "and the failure of on_gain" wait_for 30 status_has "no gain.*hooks retry $LAB_GROUP on_gain"
+require "server02 takes over" wait_for lab_is_active server02
+check "the status has the DNS hook's last line" wait_for status_has '40-dns.*the DNS server does not answer'
+check "and the way to allow a command" wait_for status_has '50-keep-out.*role="operator"'
+check "and the failure of on_gain" wait_for status_has "no gain.*hooks retry $LAB_GROUP on_gain"
 lab_boot server01
-check "server01 is BACKUP after its boot" wait_for 90 has_role server01 BACKUP
-check "a message names the hook" wait_for 90 grep -rq 40-dns "$MAILBOX"
+check "server01 is BACKUP after its boot" wait_for has_role server01 BACKUP
+check "a message names the hook" wait_for grep -rq 40-dns "$MAILBOX"
 check "no message says that all is resolved" not grep -r '^Subject:.*resolved' "$MAILBOX"
 
 lab_on server03 rm /etc/dns-is-away
-check "the name follows by itself" wait_for 90 name_is server02
+check "the name follows by itself" wait_for name_is server02
 check "a retry that fails says so" eval '! lab_baton hooks retry "$LAB_GROUP" on_gain'
 lab_on server02 rm /etc/refuse
 check "on_gain is run again" lab_baton hooks retry "$LAB_GROUP" on_gain
@@ -88,7 +88,7 @@ configure '<hooks role="operator"/>'
 require "the reload is accepted" lab_baton reload
 check "the hook is run again" lab_baton hooks retry "$LAB_GROUP" completed.d/50-keep-out
 check "server01 is in maintenance" status_has 'server01.*maintenance'
-check "no hook has failed now" wait_for 30 lacks_failed_hook
+check "no hook has failed now" wait_for lacks_failed_hook
 check "a hook can't create a token" eval '! lab_on server03 runuser -u baton-hooks -- baton token add mine --role operator'
 
 manual_example $PAGE file 50-give-up | add_hook blocked.d/50-give-up
@@ -97,7 +97,7 @@ lab_baton maintenance "$LAB_GROUP" server01 --end
 require "a policy forbids all moves" lab_baton reload
 lab_on server02 chmod -x /opt/record-server
 lab_kill_service server02
-check "the blocked hook pauses the group" wait_for 90 status_has 'giving up'
+check "the blocked hook pauses the group" wait_for status_has 'giving up'
 lab_on server02 chmod +x /opt/record-server
 lab_baton resume
-lab_await_write 120
+lab_await_write

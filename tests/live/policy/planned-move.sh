@@ -25,17 +25,17 @@ check "so does a reload" grep -q 'rename it to move-end.d' <(lab_baton reload 2>
 : >"$events"
 lab_on server02 touch /run/stale.lock
 lab_on server01 touch /run/stale.lock /run/reboot-required
-check "a vetoed move runs no failover hook" wait_for 30 has_events "before-move move-end cancelled"
+check "a vetoed move runs no failover hook" wait_for has_events "before-move move-end cancelled"
 check "the veto has its reason" grep -q 'the backup is running' <(lab_log controller)
 add_hook before-move "$note"
-check "the next try moves the service" wait_for 90 has_events "cancelled before-move failover move-end completed"
+check "the next try moves the service" wait_for has_events "cancelled before-move failover move-end completed"
 check "the history calls it planned" grep -q 'planned by the policy' <(lab_baton history)
 check "the lock is gone on the new node" lab_on server02 test ! -e /run/stale.lock
 check "and only there" lab_on server01 test -e /run/stale.lock
-check "the failback waits" wait_for 20 is_held_back
+check "the failback waits" wait_for is_held_back
 
 lab_on server02 touch /run/stale.lock
 lab_kill_service server02
-check "a restart in place removes the lock too" wait_for 30 lab_on server02 test ! -e /run/stale.lock
+check "a restart in place removes the lock too" wait_for lab_on server02 test ! -e /run/stale.lock
 lab_on server01 rm /run/reboot-required
-check "the service returns when the reason is gone" wait_for 60 lab_is_active server01
+check "the service returns when the reason is gone" wait_for lab_is_active server01

@@ -115,7 +115,7 @@ servers+=($!)
 (umask 077 && echo secret >password)
 sed -e "0,/<ssh\/>/s,,<winrm user=\"baton\" password=\"windows\" port=\"$((port + 4))\" ca=\"ca/ca.pem\"/>," \
     -e 's,<ssh/>,<ssh port="1"/>,; s,<group,<secret name="windows" file="password"/>&,' plain.xml >baton.xml
-wait_for 10 openssl s_client -connect "127.0.0.1:$((port + 4))" </dev/null >said 2>&1
+wait_for openssl s_client -connect "127.0.0.1:$((port + 4))" </dev/null >said 2>&1
 ok "WinRM" preflight fail "WinRM expires in (9|10) days.*https://127.0.0.1:$((port + 4))"
 
 sed 's,<ssh/>,<ssh port="1"/>,; s,<group,<api certificate="short.pem" key="ca/server01.key"/>&,' plain.xml >baton.xml
@@ -136,7 +136,7 @@ sed -e "s,<group,<api port=\"$((port + 2))\" certificate=\"api.pem\" key=\"ca/se
 <endpoint url=\"https://127.0.0.1:$port\"/></etcd></controllers>&," \
     plain.xml >baton.xml
 start_daemon batond.log
-wait_for 40 owner_is server01 || fail "server01 does not become the owner"
+wait_for owner_is server01 || fail "server01 does not become the owner"
 
 ok "check warns" baton_exits 1 "WARNING.*for etcd expires in (9|10) days.*node.pem" check
 ok "the metric has the date" baton_exits 0 \
@@ -154,13 +154,13 @@ ok "the certificates are renewed" baton_exits 0 "renewed $ca/server01.pem" certi
 cp "$ca/server01.pem" node.pem
 cp "$ca/server01.pem" api.pem
 ok "preflight reports etcd's certificate" preflight fail "of etcd expires in (19|20) days"
-ok "the API uses the old certificate until a reload" wait_for 40 \
+ok "the API uses the old certificate until a reload" wait_for \
     baton_exits 1 "api.pem was renewed, but batond needs a reload" check
 ok "reload" baton_exits 0 "" reload
-ok "check reports etcd's certificate" wait_for 30 baton_exits 1 "of etcd expires in (19|20) days.*https://127.0.0.1:$port" check
+ok "check reports etcd's certificate" wait_for baton_exits 1 "of etcd expires in (19|20) days.*https://127.0.0.1:$port" check
 cp "$ca/server01.pem" etcd.pem
 ok "etcd needs no restart" preflight ok "the first certificate expires on [0-9-]+$"
-ok "the warning disappears" wait_for 50 quiet
+ok "the warning disappears" wait_for quiet
 ok "the service was not moved" baton_exits 0 '"epoch": 1,' status --json
 
 echo "$passed passed, $failed failed"

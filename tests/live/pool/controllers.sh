@@ -24,7 +24,7 @@ trap end_all EXIT
 ok() { # TITLE COMMAND…: must succeed within 30 s
     local what=$1
     shift
-    wait_for 30 "$@" || fail "FAILED: $what"
+    wait_for "$@" || fail "FAILED: $what"
     passed=$((passed + 1))
 }
 

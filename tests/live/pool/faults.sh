@@ -73,12 +73,12 @@ lose() {
     if [ -n "${3:-}" ]; then
         on "$active" 'touch /run/slow-stop'
         require "$case: the move begins" pool_at "$member" lab_baton failover
-        require "$case: the service stops" wait_for 30 on "$active" '[ ! -e /run/slow-stop ]'
+        require "$case: the service stops" wait_for on "$active" '[ ! -e /run/slow-stop ]'
     fi
     inject "$1" "$victim"
-    require "$case: the machine leaves the pool" wait_for 60 has_left "$victim"
-    require "$case: another member runs the group" wait_for 60 has_other_controller "$victim"
-    require "$case: the service runs" lab_await_write 150
+    require "$case: the machine leaves the pool" wait_for has_left "$victim"
+    require "$case: another member runs the group" wait_for has_other_controller "$victim"
+    require "$case: the service runs" lab_await_write
     if [ "$victim" != "$before" ] && [ -z "${3:-}" ]; then
         check "$case: the service is untouched" lab_untouched_since "$began"
     fi
@@ -87,28 +87,28 @@ has_left() { pool_etcdctl "$LAB_AT" get -w json "/baton/pool/controller/$1" | jq
 
 stop_etcd() {
     lab_each on 'systemctl stop etcd'
-    require "$case: the member gives the group up" wait_for 30 on "$member" \
+    require "$case: the member gives the group up" wait_for on "$member" \
         "journalctl -q -u batond --since @${began%.*} | grep 'has given up its 1 group'"
     if [ "$fence" = self ]; then
-        require "$case: the share alone keeps the lease" wait_for 60 on "$active" \
+        require "$case: the share alone keeps the lease" wait_for on "$active" \
             'cd /run/baton-watcher/mail; [ $(($(cat share) - $(cat controller))) -gt 2500 ]'
     fi
     lab_each on 'systemctl --no-block start etcd'
-    require "$case: a member runs the group again" wait_for 90 is_settled
+    require "$case: a member runs the group again" wait_for is_settled
     check "$case: the service is untouched" lab_untouched_since "$began"
 }
 
 cut_all_power() {
     lab_each lab_power_off
     lab_each boot_if_off
-    require "$case: the service runs without a person" lab_await_write 150
+    require "$case: the service runs without a person" lab_await_write
 }
 
 # The third machine reaches etcd, but no login and no service.
 blind_third() {
     lab_on server03 nft -f - <<<"table inet blind { chain out { type filter hook output priority 0
         tcp dport { 22, $SERVICE_PORT } drop; }; }"
-    require "$case: the standby's member takes the group" wait_for 60 has_controller "$standby"
+    require "$case: the standby's member takes the group" wait_for has_controller "$standby"
     check "$case: the service is untouched" lab_untouched_since "$began"
     on server03 'nft delete table inet blind'
 }
@@ -117,14 +117,14 @@ blind_third() {
 kill_active_with_member() {
     local id
     lab_parallel "$standby $third" on 'systemctl stop batond'
-    require "$case: the active node's member takes the group" wait_for 60 has_controller "$active"
-    require "$case: that member is ready" wait_for 60 pool_at "$active" lab_all_well "$active"
-    [ "$fence" != self ] || check "$case: its own machine stays armed" wait_for 60 pool_at "$active" is_protected "$active"
+    require "$case: the active node's member takes the group" wait_for has_controller "$active"
+    require "$case: that member is ready" wait_for pool_at "$active" lab_all_well "$active"
+    [ "$fence" != self ] || check "$case: its own machine stays armed" wait_for pool_at "$active" is_protected "$active"
     id=$(pool_etcdctl "$active" member list | awk -F ', ' -v name="$active" '$3 == name { print $1 }')
     lab_each pool_etcdctl move-leader "$id" >/dev/null 2>&1
     lab_power_off "$active"
     lab_parallel "$standby $third" on 'systemctl start batond'
-    require "$case: the service runs" lab_await_write 150
+    require "$case: the service runs" lab_await_write
 }
 
 run_case() { # FUNCTION [ARGUMENT…]
@@ -136,13 +136,13 @@ run_case() { # FUNCTION [ARGUMENT…]
     [ -z "$stall" ] || wait "$stall"
     lab_reconnect
     lab_each boot_if_off
-    require "$case: all is well afterwards" wait_for 180 is_settled
+    require "$case: all is well afterwards" wait_for is_settled
     echo "$case, run from the $from machine: outage $(lab_outage "$began") ms"
 }
 
 pool_guard "${overrides[@]}"
-require "the third machine runs the group" wait_for 60 has_controller server03
-require "the pool is settled" wait_for 120 is_settled
+require "the third machine runs the group" wait_for has_controller server03
+require "the pool is settled" wait_for is_settled
 for fault in kill freeze isolate; do
     for role in active standby third; do
         run_case lose $fault $role

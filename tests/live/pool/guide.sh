@@ -36,7 +36,7 @@ follow() {
 }
 
 has_members() { lab_baton status --json | jq -e --arg all "$*" '.controllers.running | join(" ") == $all'; }
-is_pool_of() { lab_parallel "$*" at wait_for 60 has_members "$@"; }
+is_pool_of() { lab_parallel "$*" at wait_for has_members "$@"; }
 reaches_servers() {
     at "$1" lab_baton preflight mail --json | jq -e '[.groups[0].checks[] | select(.name == "reached").outcome] == ["ok", "ok"]'
 }
@@ -53,11 +53,11 @@ epoch=$(lab_status .epoch)
 # ---- Setting up ----
 follow names && on server03 'echo export admin=admin sudo=sudo >>~/variables'
 require "certificates and etcd" follow certificates etcd
-require "etcd is healthy" wait_for 60 follow health
+require "etcd is healthy" wait_for follow health
 require "the ssh key" follow addresses key
 manual_example $PAGE top controllers | lab_on server03 sed -i '/<baton>/r /dev/stdin' $XML
 require "the first member" follow first
-require "it shows the group" wait_for 60 lab_all_well server01
+require "it shows the group" wait_for lab_all_well server01
 require "the other members" follow others copy
 require "there are three members" is_pool_of server01 server02 server03
 check "the new members can log in" lab_parallel "server01 server02" reaches_servers
@@ -66,7 +66,7 @@ check "etcd refuses strangers" eval 'lab_baton preflight | grep "a read without 
 # ---- Restoring etcd ----
 require "a snapshot is restored" follow snapshot restore
 require "the members are back" is_pool_of server01 server02 server03
-require "they guard the group" wait_for 60 lab_all_well server01
+require "they guard the group" wait_for lab_all_well server01
 
 # ---- Changing servers and groups ----
 check "a change is refused while other members run" not lab_baton remove mail --yes
@@ -82,13 +82,13 @@ require "the others start" follow copy
 require "there are three members again" is_pool_of server01 server02 server03
 
 # ---- Replacing a member's machine ----
-require "the standby is known to be stopped" wait_for 60 lab_all_well server01
+require "the standby is known to be stopped" wait_for lab_all_well server01
 lab_power_off server02
 require "the pool misses it" is_pool_of server01 server03
 require "etcd forgets it" follow retire
-require "the rest of etcd is healthy" wait_for 60 follow health
+require "the rest of etcd is healthy" wait_for follow health
 require "etcd gets the new machine" follow join certificates etcd
-require "etcd is healthy again" wait_for 60 follow health
+require "etcd is healthy again" wait_for follow health
 require "the key, and the others stop" follow key alone
 on server03 "sed -i '/<controllers>/,/<.controllers>/ { s/server02/server04/; s/$(lab_address server02)/$(lab_address server04)/ }' $XML"
 require "baton replace" manual_baton replace server02 "$(lab_address server04)"
@@ -100,7 +100,7 @@ before=$(on server04 'cksum /etc/etcd/node.pem')
 require "a new certificate" follow certificates
 check "it is installed" manual_type server04 $PAGE renew
 check "etcd has it" test "$(on server04 'cksum /etc/etcd/node.pem')" != "$before"
-require "etcd accepts it" wait_for 60 follow health
+require "etcd accepts it" wait_for follow health
 
 # ---- The pool works without the old controller ----
 rm "$LAB_DIR/server03/runs-batond"
@@ -108,8 +108,8 @@ lab_power_off server03
 LAB_AT=server04
 : >"$LAB_DIR/server04/runs-batond"
 require "two members are left" is_pool_of server01 server04
-require "the one on the standby takes the group" wait_for 60 lab_status '.controller == "server04"'
-require "they guard the group" wait_for 60 lab_all_well server01
+require "the one on the standby takes the group" wait_for lab_status '.controller == "server04"'
+require "they guard the group" wait_for lab_all_well server01
 check "its state has lasted through all steps" lab_status ".epoch == $epoch and .blocked == null"
 check "they move the service to the new machine" lab_ask lab_baton failover mail --wait
-check "it runs there" wait_for 60 lab_all_well server04
+check "it runs there" wait_for lab_all_well server04

@@ -22,8 +22,8 @@ footprint() {
 
 # A status request on a spare member writes to etcd, so the lab must not poll there.
 rm "$LAB_DIR"/server0[12]/runs-batond
-require "the third machine runs the group" wait_for 60 lab_status '.controller == "server03"'
-require "all probes and checks have run" wait_for 90 has_settled
+require "the third machine runs the group" wait_for lab_status '.controller == "server03"'
+require "all probes and checks have run" wait_for has_settled
 footprint >"$LAB_DIR/footprint"
 sleep 20 # ten renewals of each lease
 check "nothing has grown" diff "$LAB_DIR/footprint" <(footprint)

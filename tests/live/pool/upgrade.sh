@@ -26,7 +26,7 @@ trap end_all EXIT
 
 attempt() { "$@" >"$work/last.log"; }
 ok() { # TITLE COMMAND…: must succeed within 40 s
-    wait_for 40 attempt "${@:2}" || fail "FAILED: $1"
+    wait_for attempt "${@:2}" || fail "FAILED: $1"
     passed=$((passed + 1))
 }
 

@@ -12,6 +12,8 @@ set -u
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../../.." && pwd)
 build=$(cd "${1:?the build folder}" && pwd) || exit 2
+# shellcheck source=tests/assert
+. "$root/tests/assert"
 shift
 
 declare -A modes=(

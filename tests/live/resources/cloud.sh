@@ -20,7 +20,7 @@ esac
 END
 }
 lab_each install_cloud || exit 2
-is_on() { wait_for 90 lab_is_active "$1" && grep -x "$1" "$LAB_DIR/share/cloud"; }
+is_on() { wait_for lab_is_active "$1" && grep -x "$1" "$LAB_DIR/share/cloud"; }
 
 try() { # TITLE XML_ELEMENT
     lab_configure_elements every=1 settle=1 failback=false fence=hook <<END
@@ -29,13 +29,13 @@ END
     check "$1: preflight passes" lab_preflight_passes
     require "batond starts" lab_start_batond
     require "the cloud gives the address to server01" is_on server01
-    wait_for 60 lab_all_well server01
+    wait_for lab_all_well server01
     require "a planned move" lab_baton failover --wait
     check "... moves the cloud address" is_on server02
-    wait_for 60 lab_all_well server02 && lab_power_off server02
+    wait_for lab_all_well server02 && lab_power_off server02
     check "a failover from a dead server moves the cloud address" is_on server01
     lab_boot server02
-    check "... which comes back as a standby" wait_for 60 lab_all_well server01
+    check "... which comes back as a standby" wait_for lab_all_well server01
     lab_stop_batond && rm -r "$LAB_DIR/controller/state" && lab_each lab_on rm -r /var/lib/baton-fencing-tokens
 }
 

@@ -128,12 +128,12 @@ check "an idle standby does not ask Compose again" eval 'is stopped $shop && [ "
 check "nor does an idle active node" eval 'starts $shop && [ "$(count_compose_calls $shop)" = 0 ]'
 
 # A stand-in for ls hangs as it would on a dead share.
-printf '#!/bin/sh\nexec sleep 60\n' | lab_write server01 /opt/hanging/ls 755
+printf '#!/bin/sh\nexec sleep 3600\n' | lab_write server01 /opt/hanging/ls 755
 hanging() { SCRIPT_SETTINGS='PATH=/opt/hanging:$PATH' "$@"; }
 check "a project on a share that hangs runs" hanging is running $shop
 check "... and is killed" eval 'hanging baton kill $shop && stops $shop'
 forget
-check "... and a standby with such a share is stopped in time" eval 'SECONDS=0; hanging is stopped $shop && [ $SECONDS -lt 5 ]'
+check "... and a standby with such a share is stopped" timed 5 "Compose's status with a hung share" hanging is stopped $shop
 
 if [ "$runtime" = podman ]; then
     runtime=''

@@ -31,7 +31,7 @@ lab_on server01 sh -ec "drbdadm primary books; mount /dev/drbd0 /srv/books
 lab_start_client
 
 copy_is() { lab_on "$1" drbdadm dstate books | grep "^$2"; }
-is_mirrored() { wait_for 240 lab_all_well "$1" && wait_for 120 copy_is "$1" UpToDate/UpToDate; }
+is_mirrored() { wait_for 240 lab_all_well "$1" && wait_for copy_is "$1" UpToDate/UpToDate; }
 finds() { lab_preflight | grep "^drbd-books server02 fail.*$1"; }
 change() { lab_on "$1" sh -c "sed -i '$2' /etc/drbd.d/books.res && drbdadm adjust books && sync"; }
 count_log() { lab_log | grep -c -- "$1"; }
@@ -46,9 +46,9 @@ change server02 's,/run/other,/run/baton,'
 
 require "batond starts" lab_start_batond
 require "the database starts on server01" wait_for 240 lab_all_well server01
-require "the client writes" wait_for 60 lab_client_writes
+require "the client writes" wait_for lab_client_writes
 change server01 s/resource-and-stonith/dont-care/
-check "the standby is not ready while the primary could write without it" wait_for 90 lab_log_has 'DRBD lets server01 write alone'
+check "the standby is not ready while the primary could write without it" wait_for lab_log_has 'DRBD lets server01 write alone'
 change server01 s/dont-care/resource-and-stonith/
 require "... and is ready afterwards" is_mirrored server01
 require "a planned move" lab_baton failover --wait
@@ -56,7 +56,7 @@ require "... ends well" is_mirrored server02
 
 lab_power_off server02
 require "the secondary takes over from a primary that has died" wait_for 240 lab_is_active server01
-check "... and writes" wait_for 60 lab_client_writes
+check "... and writes" wait_for lab_client_writes
 lab_boot server02
 require "the old primary comes back as a standby" is_mirrored server01
 
@@ -65,19 +65,19 @@ crash_disconnected() {
     local releases
     releases=$(count_log 'continues without its peer')
     lab_cut "$@"
-    require "the primary continues after the cut of $*" wait_for 120 has_gone_on "$releases"
+    require "the primary continues after the cut of $*" wait_for has_gone_on "$releases"
     touch "$LAB_DIR/released"
-    require "... and acknowledges rows that its peer lacks" wait_for 60 test "$LAB_DIR/evidence/acknowledged" -nt "$LAB_DIR/released"
+    require "... and acknowledges rows that its peer lacks" wait_for test "$LAB_DIR/evidence/acknowledged" -nt "$LAB_DIR/released"
     # That acknowledgement may be for the suspended write, whose greeting predates the cut, so wait for a new greeting.
-    require "... and answers again" wait_for 60 test "$LAB_DIR/evidence/answers" -nt "$LAB_DIR/released"
+    require "... and answers again" wait_for test "$LAB_DIR/evidence/answers" -nt "$LAB_DIR/released"
     lab_power_off server01
 }
 fails_for_copy() { lab_baton failover --force --reason test --to server02 --wait 2>&1 | grep 'the copy is Outdated'; }
 is_not_promoted() {
-    check "... so it is not ready" wait_for 60 lab_status 'any(.nodes[]; .name == "server02" and .healthy == "no")'
-    check "... and DRBD marks its copy as Outdated" wait_for 60 copy_is server02 Outdated
-    check "... an operator may confirm that the primary is off" wait_for 120 lab_baton confirm-stopped server01 --reason test
-    check "... but not even a forced failover promotes it" wait_for 90 fails_for_copy
+    check "... so it is not ready" wait_for lab_status 'any(.nodes[]; .name == "server02" and .healthy == "no")'
+    check "... and DRBD marks its copy as Outdated" wait_for copy_is server02 Outdated
+    check "... an operator may confirm that the primary is off" wait_for lab_baton confirm-stopped server01 --reason test
+    check "... but not even a forced failover promotes it" wait_for fails_for_copy
     check "... it is still secondary" lab_on server02 sh -c 'drbdadm role books | grep ^Secondary'
 }
 

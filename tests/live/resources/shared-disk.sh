@@ -82,7 +82,7 @@ check "... and the NFS client goes on" append_by_nfs moved
 
 pid=$(lab_on server02 cat /run/shop.pid)
 lab_kill_units server02 baton-mail-db
-check "the database is restarted after a crash" wait_for 120 lab_log_has 'restart in place.* done'
+check "the database is restarted after a crash" wait_for lab_log_has 'restart in place.* done'
 require "... on the same server" runs_all_on server02 server01
 check "... and Apache is not" still_prints "$pid" lab_on server02 cat /run/shop.pid
 

@@ -29,7 +29,7 @@ resources="<resources>
 lab_configure_elements settle=1 failback=false fence=hook "on_gain=touch /run/gained" <<<"$resources"
 is_mounted() { lab_on "$1" findmnt /srv/data; }
 answers() { [ "$(lab_on client curl --silent --max-time 1 "http://$LAB_FLOATING/")" = "$1" ]; }
-runs_on() { wait_for 60 lab_all_well "$1" && answers "$1" && is_mounted "$1" && ! is_mounted "$2"; }
+runs_on() { wait_for lab_all_well "$1" && answers "$1" && is_mounted "$1" && ! is_mounted "$2"; }
 # shellcheck disable=SC2016  # for the server's shell
 kill_master() { lab_on "$1" sh -c 'kill -KILL $(cat /run/nginx.pid)'; }
 
@@ -42,17 +42,17 @@ require "batond starts" lab_start_batond
 require "all resources start on server01" runs_on server01 server02
 require "a planned move" lab_baton failover --wait
 require "... moves all" runs_on server02 server01
-check "... and runs the hook" wait_for 10 lab_on server02 test -e /run/gained
+check "... and runs the hook" wait_for lab_on server02 test -e /run/gained
 
 kill_master server02
-check "workers without their master are a failure" wait_for 30 lab_log_has 'restart in place done'
+check "workers without their master are a failure" wait_for lab_log_has 'restart in place done'
 require "... which is repaired" runs_on server02 server01
 check "... without a stop of the disk" not lab_log_has 'stop data on server02'
 lab_on server02 sh -c 'umount --lazy /srv/data'
-check "a file system that is gone is noticed" wait_for 60 lab_log_has 'stop data on server02'
+check "a file system that is gone is noticed" wait_for lab_log_has 'stop data on server02'
 require "... and the group moves" runs_on server01 server02
 
-require "server01 is prepared for a shutdown" wait_for 60 lab_on server01 systemctl is-active "baton-$LAB_GROUP-shutdown"
+require "server01 is prepared for a shutdown" wait_for lab_on server01 systemctl is-active "baton-$LAB_GROUP-shutdown"
 lab_reboot server01
 require "a reboot moves the group" runs_on server02 server01
 check "... without a fence" not lab_log_has 'hook fence on server01: ok'
@@ -69,12 +69,12 @@ lab_write server02 /etc/baton/baton.xml <<END
 END
 lab_on server02 sh -ec 'systemctl daemon-reload; systemctl start batond'
 LAB_AT=server02
-require "a local batond adopts the agents" wait_for 60 lab_is_active server02
+require "a local batond adopts the agents" wait_for lab_is_active server02
 # The file system goes between its own monitor action and that of nginx. The repair's status check is then so slow that
 # a periodic one overtakes it. The agent itself kills nginx, so that no monitor action that began earlier sees that.
 before_monitor() { lab_on server02 sed -i "1a [ \"\$1\" != monitor ] || $2" "/usr/lib/ocf/resource.d/heartbeat/$1"; }
 before_monitor Filesystem 'findmnt /srv/data >/dev/null || sleep 3'
 before_monitor nginx '! mkdir /run/unmounted 2>/dev/null || { umount --lazy /srv/data; xargs kill -KILL </run/nginx.pid; }'
-check "... and repairs them" wait_for 90 lab_log_has 'restart in place done' || lab_log
+check "... and repairs them" wait_for lab_log_has 'restart in place done' || lab_log
 check "... with the mounts of the machine" is_mounted server02
-check "... so that nginx answers" wait_for 30 answers server02
+check "... so that nginx answers" wait_for answers server02

@@ -22,7 +22,7 @@ is_normal() {
         lab_baton status --json | jq -e 'all(.groups[].nodes[]; .status == "running" or .status == "stopped")'
 }
 lab_start_batond
-require "all groups run on server01" wait_for 120 is_normal
+require "all groups run on server01" wait_for is_normal
 actions=$(list_actions) began=$EPOCHREALTIME unanswered=0 sessions=0
 
 lab_each saturate &
@@ -35,10 +35,10 @@ done
 check "the load has lasted" test $((${EPOCHREALTIME%.*} - ${began%.*})) -ge "$seconds"
 check "baton status has always answered" test $unanswered = 0
 check "the work on a server was bounded: $sessions sessions" test "$sessions" -gt 0 -a "$sessions" -le 25
-check "all is normal within 30 s" wait_for 30 is_normal
+check "all is normal again" timed 30 "all groups are normal after an overload" wait_for is_normal
 lab_cut server01 controller
 check "a cut between the controller and the active server fences nothing" not wait_for 20 grep off "$LAB_DIR/power"
 lab_reconnect
-check "all is normal again" wait_for 60 is_normal
+check "all is normal again" wait_for is_normal
 check "nothing was stopped, started, moved or reported down" still_prints "$actions" list_actions
 check "no server was fenced" not grep off "$LAB_DIR/power"

@@ -40,7 +40,7 @@ write_unit records.socket '[Socket]' ListenStream=/run/records.sock
 write_unit nightly.timer '[Timer]' OnCalendar=yearly Unit=records.service
 write_unit part@.service '[Unit]' PartOf=records.service '[Service]' 'ExecStart=sleep 1000'
 lab_guard
-require "Baton installs its files" wait_for $LAB_READY_SECONDS on "test -s /run/baton-$LAB_GROUP-shutdown/members"
+require "Baton installs its files" wait_for on "test -s /run/baton-$LAB_GROUP-shutdown/members"
 lab_stop_batond
 rm "$LAB_DIR/controller/runs-batond"
 for part in "${parts[@]}"; do

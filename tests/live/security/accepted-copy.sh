@@ -27,38 +27,38 @@ sed -i "s,$here/files.lua,files.lua,; s,<baton>,&<daemon user='nobody'/>,; s,<ho
 ln -s run/control.sock "$work/control.sock"
 cp "$work/baton.xml" "$work/good.xml"
 start_daemon batond.log
-wait_for 20 test -s "$copy" || fail "no copy is saved"
+wait_for test -s "$copy" || fail "no copy is saved"
 cp "$copy" "$work/good.json"
 
 sed -i "s,'nobody','daemon'," "$work/baton.xml"
 restart
-wait_for 20 has_problem || fail "no start after the choice of a user who can't write the journal"
+wait_for has_problem || fail "no start after the choice of a user who can't write the journal"
 
 echo '<' >>"$work/baton.xml"
 stop_daemon && rm -r "$work/run" # as after a reboot
 edit_copy "s,<daemon user='nobody'/>,,"
 restart
-wait_for 20 has_problem || fail "no start from the copy"
+wait_for has_problem || fail "no start from the copy"
 runs_as "$daemon" nobody || fail "the copy has chosen the daemon's user"
 runner_is daemon || fail "hooks have lost their user"
 
 edit_copy "s,user='daemon',user='root',"
 restart
-wait_for 20 has_problem || fail "no start from the copy"
+wait_for has_problem || fail "no start from the copy"
 runner_is daemon || fail "the copy has chosen the user of hooks"
 
 edit_copy "s,$work/run/,$work/chosen/,"
 restart
-wait_for 20 gone || fail "batond starts without its socket"
+wait_for gone || fail "batond starts without its socket"
 [ ! -e "$work/chosen" ] || fail "root has created a directory that the copy names"
 
 edit_copy ''
 sed -i 's/, "user": "nobody"//' "$work/.baton.xml.start"
 restart
-wait_for 20 gone || fail "root starts from the copy of another user"
+wait_for gone || fail "root starts from the copy of another user"
 grep -q "another user could have written it" "$work/batond.log" || fail "the refusal has no reason"
 
 sed -i 's/}/, "user": "nobody"}/' "$work/.baton.xml.start" && chown nobody "$work/.baton.xml.start"
 restart
-wait_for 20 gone || fail "root follows the start note of another user"
+wait_for gone || fail "root follows the start note of another user"
 echo "1 passed, 0 failed"

@@ -5,6 +5,8 @@ set -u
 tree=$(cd "$(dirname "$0")/../../.." && pwd)
 # shellcheck source=tests/able
 . "$tree/tests/able" root
+# shellcheck source=tests/assert
+. "$tree/tests/assert"
 build=$(cd "$1" && pwd) || exit 2
 baton=$build/tools/baton/baton batond=$build/core/programs/batond/batond
 umask 022
@@ -25,15 +27,12 @@ ok() { # TITLE COMMAND…
         tail -n 5 said
     fi
 }
-run() { timeout -k 2 30 "$@" </dev/null >said 2>&1; }
+run() { timeout -k 2 "$WAIT_LIMIT_S" "$@" </dev/null >said 2>&1; }
 fails_with() { ! run "${@:2}" && grep -qF "$1" said; }
 start_daemon() { # CONFIGURATION
     "$batond" --config "$1" 2>log &
     daemon=$!
-    for _ in $(seq 600); do
-        run "$baton" token list --socket home/run/sock && break
-        sleep 0.05
-    done
+    wait_for_daemon $daemon run "$baton" token list --socket home/run/sock
 }
 
 cp -R "$tree/lua" "$tree/policies" "$tree/tests/unit/tools/migrate/setup.lua" . && chmod -R a+rX,go-w .

@@ -5,6 +5,8 @@ set -u
 tree=$(cd "$(dirname "$0")/../../.." && pwd)
 # shellcheck source=tests/able
 . "$tree/tests/able" root rsync lua5.4
+# shellcheck source=tests/assert
+. "$tree/tests/assert"
 umask 022
 work=$(mktemp -d "${TMPDIR:-/tmp}/planted-XXXXXX") && chmod 755 "$work" && cd "$work" || exit 1
 trap 'rm -rf "$work"' EXIT
@@ -17,7 +19,7 @@ ok() { # TITLE COMMAND…
         tail -n 3 said
     fi
 }
-run() { timeout -k 2 20 lua5.4 "$tree/tests/live/security/planted-migration.lua" "$tree" "$work" "$1" >said 2>&1; }
+run() { timeout -k 2 "$WAIT_LIMIT_S" lua5.4 "$tree/tests/live/security/planted-migration.lua" "$tree" "$work" "$1" >said 2>&1; }
 fails_with() { ! run "$2" && grep -qF "$1" said; }
 plant() { ln -s "$work/$1" "$2" && chown -h $user:$user "$2"; }
 

@@ -55,11 +55,11 @@ fresh() {
 # Starts batond with a secret in its environment and an open file, then triggers the hook and the policy's start.
 collect_reports() {
     start_daemon daemon.log env PLANTED=in-the-environment BATON_LEAK=x bash -c 'exec 77</etc/passwd; exec "$@"' sh
-    wait_for 30 owner_is server01 || fail "server01 is not adopted"
+    wait_for owner_is server01 || fail "server01 is not adopted"
     cat "/proc/$daemon/status" >"$work/daemon.status"
-    run_baton pause files --reason test >/dev/null && wait_for 60 is_there hook.told || fail "the hook has written no report"
+    run_baton pause files --reason test >/dev/null && wait_for is_there hook.told || fail "the hook has written no report"
     run_baton resume files --reason test >/dev/null && run_baton failover files --wait >/dev/null || fail "no planned move"
-    wait_for 20 owner_is server02 || fail "the service has not moved"
+    wait_for owner_is server02 || fail "the service has not moved"
     is_there policy.told || fail "the policy's program has written no report"
 }
 
@@ -142,10 +142,10 @@ sed -i 's,user="www-data",user="games",' "$work/baton.xml"
 ! run_baton reload && grep -qF "<hooks user> has changed; this requires a restart" "$work/daemon.log" ||
     fail "changing the hooks' user does not ask for a restart"
 kill -9 "$runner"
-wait_for 20 status_has "restart batond" || fail "it is not said what to do without the runner: $(run_baton status)"
+wait_for status_has "restart batond" || fail "it is not said what to do without the runner: $(run_baton status)"
 pass
 stop_daemon
-wait_for 20 no_runner || fail "the runner has outlived batond"
+wait_for no_runner || fail "the runner has outlived batond"
 pass
 
 # ---- batond stays root, but its hooks do not -----------------------------------------------------
@@ -167,7 +167,7 @@ pass
 fresh '<daemon user="nobody"/>' ''
 mkdir "$work/state" && touch "$work/state/journal.db"
 start_daemon daemon.log
-wait_for 20 gone || fail "it runs on a state directory that it can't write"
+wait_for gone || fail "it runs on a state directory that it can't write"
 grep -qF "chown -R nobody: $work/state" "$work/daemon.log" || fail "it does not say what to do about its state directory"
 pass
 echo "$passed passed, 0 failed"

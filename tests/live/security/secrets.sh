@@ -61,7 +61,7 @@ helpers+=($!)
 canary=$(head -n 1 "$work/words")
 CANARY=$canary sleep 60 &
 helpers+=($!)
-wait_for 30 test -s "$work/found" || fail "the scanner does not find a secret in an environment"
+wait_for test -s "$work/found" || fail "the scanner does not find a secret in an environment"
 kill "${helpers[-1]}"
 wait "${helpers[-1]}" 2>/dev/null
 sleep 0.5
@@ -117,7 +117,7 @@ query_all() {
     done
     for args in "status --json" "history" "history --json --observations --limit 5000" "status files --why" "token list" "status --servers files --json" "preflight files --json"; do
         # shellcheck disable=SC2086 # words
-        BATON_SOCKET=$work/control.sock timeout 60 "$build/tools/baton/baton" $args >>"$work/answers" 2>&1
+        BATON_SOCKET=$work/control.sock timeout "$WAIT_LIMIT_S" "$build/tools/baton/baton" $args >>"$work/answers" 2>&1
     done
     [ "$(wc -c <"$work/answers")" -gt 20000 ] || fail "the daemon has not said much: $(cat "$work/answers")"
 }
@@ -142,14 +142,14 @@ configure '' '    <node name="server01" address="127.0.0.2" priority="1"><ssh/><
       <winrm user="baton" password="windows" auth="basic" port="'"$port"'" ca="'"$work"'/cert.pem" host="127.0.0.1"/></node>
 '
 start_daemon batond.log
-wait_for 60 owner_is server01 || fail "server01 is not adopted"
+wait_for owner_is server01 || fail "server01 is not adopted"
 token alice operator header
 sed 's/$/x/' "$work/secrets/header" >"$work/secrets/wrong"
 run_baton failover files --wait --reason test >/dev/null || fail "no planned move"
 run_baton pause files --reason test >/dev/null
 run_baton resume files --reason test >/dev/null
 for name in bearer body webhook mail windows; do
-    wait_for 20 was_used $name || fail "the secret $name was not used"
+    wait_for was_used $name || fail "the secret $name was not used"
 done
 query_all
 nothing_leaked "one controller"
@@ -165,8 +165,8 @@ configure "  <controllers self=\"server01\"><etcd ca=\"$work/cert.pem\" user=\"b
     <node name="server02" address="127.0.0.1" priority="2"><ssh/></node>
 '
 start_daemon controllers.log
-wait_for 60 was_used etcd || fail "the etcd password was not used"
-wait_for 60 grep -q 'login refused: you said' "$work/controllers.log" || fail "etcd's error is not in the log"
+wait_for was_used etcd || fail "the etcd password was not used"
+wait_for grep -q 'login refused: you said' "$work/controllers.log" || fail "etcd's error is not in the log"
 BATON_SOCKET=$work/control.sock "$build/tools/baton/baton" history --json --limit 5000 >>"$work/answers"
 BATON_SOCKET=$work/control.sock "$build/tools/baton/baton" status --json >>"$work/answers"
 nothing_leaked "in a pool"

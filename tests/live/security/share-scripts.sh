@@ -21,7 +21,7 @@ new_share() { # OWNER MODE
     mkdir -p "$victim/mail/a/$GRANT/alive/empty"
 }
 as_user() { setpriv --reuid 999 --regid 999 --clear-groups "$@"; }
-run() { timeout 10 "${login[@]}" sh -c "$HELPERS$1" sh "${@:2}"; }
+run() { timeout "$WAIT_LIMIT_S" "${login[@]}" sh -c "$HELPERS$1" sh "${@:2}"; }
 is_at() { [ "$(run 'find_fence_path "$@" && echo "$path"' "$fence/mail" "${@:2}")" = "$1/mail" ]; }
 note() { run "$(<shutdown/note.sh)" "$1" "$fence/${3:-mail,a}" <<<"${2:-key}"; }
 relay() { run "$(<watcher/relay.sh)" "$(<watcher/revoke.sh)" "$1" "$fence/mail/a" "$NEWER" "$GRANT" <<<"${2:-key}"; }

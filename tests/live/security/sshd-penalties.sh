@@ -27,7 +27,7 @@ prepare_site() {
 prepare_site || lab_broken "can't prepare the servers"
 
 # lock_out SERVER: a person on the controller tries a wrong key until sshd drops the connections.
-lock_out() { wait_for 30 is_dropped "$1"; }
+lock_out() { wait_for is_dropped "$1"; }
 is_dropped() {
     lab_on server03 ssh -v -o BatchMode=yes -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null \
         -i /opt/unknown-key "alice@$(lab_address "$1")" true 2>&1 </dev/null | grep 'Not allowed at this time'
@@ -62,24 +62,24 @@ require "server01 locks the controller out" lock_out server01
 require "baton new waits, and guards the service" lab_ask guard
 check "... and has said why it waits" output_has PerSourcePenalties
 : >"$LAB_DIR/server03/runs-batond"
-require "all is well" wait_for 60 lab_all_well server01
+require "all is well" wait_for lab_all_well server01
 check "the guarded sshd is probed" lab_on server03 grep 'sftp.service" port="2222"' /etc/baton/baton.xml
 
 began=$EPOCHREALTIME
 check "a drill passes" lab_ask lab_baton drill $LAB_GROUP --wait
 check "... and so does preflight" lab_baton preflight $LAB_GROUP
-require "all is well after it" wait_for 60 lab_all_well server01
+require "all is well after it" wait_for lab_all_well server01
 lab_on server03 systemctl restart batond
-require "... and after a restart of batond" wait_for 60 lab_all_well server01
+require "... and after a restart of batond" wait_for lab_all_well server01
 check "Baton's logins have earned no penalty" not has_penalty
 check "its probes stay far below the limit of the guarded sshd" has_seen_few_probes
 
 require "the active server locks the controller out" lock_out server01
 check "the log shows such a penalty" has_penalty
 lab_on server03 systemctl restart batond
-check "a batond that starts then names the cause" wait_for 10 status_says PerSourcePenalties
+check "a batond that starts then names the cause" wait_for status_says PerSourcePenalties
 check "the wizard inspects the known servers" inspect_again
 cp "$LAB_DIR/output" "$LAB_DIR/said"
 check "... after a wait" has_text PerSourcePenalties "$LAB_DIR/said"
 check "... with Baton's key" has_text "Baton knows server01, and its key works there" "$LAB_DIR/said"
-check "batond logs in when the penalty is over" wait_for 60 lab_all_well server01
+check "batond logs in when the penalty is over" wait_for lab_all_well server01

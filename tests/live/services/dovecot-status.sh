@@ -4,6 +4,8 @@
 set -u
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" root
+# shellcheck source=tests/assert
+. "$(dirname "$0")/../../assert"
 here=$(cd "$(dirname "$0")" && pwd)
 work=$(mktemp -d "${TMPDIR:-/tmp}/baton-status.XXXXXX") || exit 2
 master=
@@ -56,11 +58,11 @@ if command -v dovecot >/dev/null; then
     for verb in stop kill; do
         dovecot -F -c "$work/dovecot.conf" &
         master=$!
-        timeout 20 sh -c "until [ -s $work/run/master.pid ]; do sleep 0.02; done" && rm "$work/run/master.pid" || exit 2
+        timeout "$WAIT_LIMIT_S" sh -c "until [ -s $work/run/master.pid ]; do sleep 0.02; done" && rm "$work/run/master.pid" || exit 2
         expect_status 0 "root: it has lost its pid file" env
         expect_status 0 "another user: it has lost its pid file" "${nobody[@]}"
         sh -c "$(cat "$work/status" "$here/../../../lua/scripts/dovecot/$verb.sh")" sh "$work/dovecot.conf"
-        timeout 20 sh -c "while [ -e /proc/$master/exe ]; do sleep 0.02; done" || { echo "$verb has left the master" && exit 1; }
+        timeout "$WAIT_LIMIT_S" sh -c "while [ -e /proc/$master/exe ]; do sleep 0.02; done" || { echo "$verb has left the master" && exit 1; }
         expect_status 3 "root: after a $verb without the pid file" env
     done 2>/dev/null
 fi

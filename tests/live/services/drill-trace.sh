@@ -4,6 +4,8 @@
 set -u
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" namespaces perl named-checkconf setpriv
+# shellcheck source=tests/assert
+. "$(dirname "$0")/../../assert"
 # shellcheck source=lua/scripts/linux/limit.sh
 . "$(dirname "$0")/../../../lua/scripts/linux/limit.sh"
 # shellcheck disable=SC2090  # for the scripts in Perl
@@ -38,7 +40,7 @@ end_processes() {
     local pid
     for pid in ${tracer:-} $(find "$CGROUP" -name cgroup.procs -exec cat {} +); do kill -KILL "$pid"; done
     wait
-    timeout 20 sh -c 'until find "$0" -mindepth 1 -depth -type d -delete; do sleep 0.02; done' "$CGROUP"
+    timeout "$WAIT_LIMIT_S" sh -c 'until find "$0" -mindepth 1 -depth -type d -delete; do sleep 0.02; done' "$CGROUP"
     tracer=''
 } 2>/dev/null
 trap 'end_processes; rmdir "$CGROUP"' EXIT
@@ -64,7 +66,7 @@ trace_only() { # [MOUNT…]
     fi
     # The tracer is now a child of this shell, and is about to fork its scout.
     tracer=$(pgrep -P $$ -f 'drill/trace[.]pl')
-    tracer+=" $(timeout 60 sh -c 'until pgrep -P "$0"; do sleep 0.02; done' "$tracer")"
+    tracer+=" $(timeout "$WAIT_LIMIT_S" sh -c 'until pgrep -P "$0"; do sleep 0.02; done' "$tracer")"
 }
 
 # run_in CGROUP COMMANDS: returns when the commands have run. Their shell stays, as a service would.
@@ -78,9 +80,9 @@ run() { run_in shop.service "$1"; }
 store() { for file; do echo 12 >"$file"; done; }
 stop() { # CGROUP
     xargs kill -KILL <"$CGROUP/$1/cgroup.procs"
-    timeout 20 sh -c 'while grep -q . "$0"; do sleep 0.02; done' "$CGROUP/$1/cgroup.procs"
+    timeout "$WAIT_LIMIT_S" sh -c 'while grep -q . "$0"; do sleep 0.02; done' "$CGROUP/$1/cgroup.procs"
 }
-await_line() { timeout 60 sh -c 'until grep -q "$0" "$LOG"; do sleep 0.02; done' "$1"; }
+await_line() { timeout "$WAIT_LIMIT_S" sh -c 'until grep -q "$0" "$LOG"; do sleep 0.02; done' "$1"; }
 
 compare() { # ACTUAL LINE…
     diff <(printf '%s\n' "${@:2}" | sort) <(sort <<<"$1") && return

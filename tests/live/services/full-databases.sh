@@ -5,6 +5,8 @@
 set -u
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" namespaces perl localedef psql mariadbd mariadb-install-db redis-server
+# shellcheck source=tests/assert
+. "$(dirname "$0")/../../assert"
 if [ $$ != 1 ]; then
     exec unshare --net --mount --pid --ipc --kill-child --mount-proc "$0" "$@"
 fi
@@ -19,10 +21,7 @@ matches() { # PATTERN COMMAND…: the pattern is for the output and the exit cod
 }
 expect() { matches "$@" || { failed=1 && echo "line ${BASH_LINENO[0]}: \"$output\" instead of \"$1\""; }; }
 await() {
-    for _ in {1..300}; do
-        matches "$@" && return
-        sleep 0.1
-    done
+    wait_for matches "$@" && return
     echo "line ${BASH_LINENO[0]}: \"$output\" instead of \"$1\""
     exit 1
 }

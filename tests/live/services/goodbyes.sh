@@ -5,6 +5,8 @@
 set -u
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" namespaces perl openssl postfix dovecot fail2ban-regex lua5.4
+# shellcheck source=tests/assert
+. "$(dirname "$0")/../../assert"
 if [ $$ != 1 ]; then
     exec unshare --net --mount --pid --kill-child --mount-proc "$0" "$@"
 fi
@@ -14,11 +16,7 @@ failed=0
 
 fail() { failed=1 && echo "$1"; }
 await() { # COMMAND…
-    for _ in {1..600}; do
-        "$@" && return
-        sleep 0.1
-    done
-    fail "timed out: $*"
+    wait_for "$@" && return
     cat /run/log
     exit 1
 }

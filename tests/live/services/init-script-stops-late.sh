@@ -19,7 +19,7 @@ done
 lab_group_xml "${LAB_QUICK[@]}" |
     sed 's/unit name="records.service"/commands name="legacy" init="legacy" stop-timeout="5"/' | lab_configure_groups
 require "batond starts" lab_start_batond
-require "server01 is active" wait_for 60 lab_all_well server01
+require "server01 is active" wait_for lab_all_well server01
 
 check "the service moves" lab_baton failover --wait
-check "server02 serves" wait_for 30 lab_is_active server02
+check "server02 serves" wait_for lab_is_active server02

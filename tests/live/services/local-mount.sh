@@ -25,7 +25,7 @@ END
 lab_serve_on server01 && lab_on server02 sh -ec 'mkdir /srv/data; systemctl daemon-reload; systemctl start batond' ||
     lab_broken "can't start batond: $(lab_log server02)"
 
-require "the unit writes" wait_for 60 lab_on server02 test -s /srv/data/written
+require "the unit writes" wait_for lab_on server02 test -s /srv/data/written
 check "the machine has the mount" lab_on server02 findmnt /srv/data
 lab_on server02 sh -c 'systemctl stop batond app; umount /srv/data'
 check "nothing was written below the mount point" not lab_on server02 test -e /srv/data/written

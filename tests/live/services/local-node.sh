@@ -26,19 +26,19 @@ END
 
 check "batond does not start as the user baton" not lab_on server02 systemctl start batond
 lab_on server02 systemctl stop batond
-check "... and names the replacement" wait_for 10 lab_log_has 'Write <ssh user="root"/> instead'
+check "... and names the replacement" wait_for lab_log_has 'Write <ssh user="root"/> instead'
 check "root's check fails too" not lab_on server02 batond --config /etc/baton/baton.xml --check
 check "... for the same reason" output_has "needs root's rights"
 
 { echo '[Service]'; sed -n '/^#User=root/,$s/^#//p' "$LAB_ROOT/tools/systemd/drop-in.conf"; } |
     lab_write server02 /etc/systemd/system/batond.service.d/root.conf
 require "batond starts as root" lab_on server02 sh -ec 'systemctl daemon-reload; systemctl start batond'
-require "... and adopts the service" wait_for 60 lab_all_well server01
-check "the local standby is guarded" wait_for 30 lab_on server02 test -d /usr/local/lib/systemd/system/records.service.d
+require "... and adopts the service" wait_for lab_all_well server01
+check "the local standby is guarded" wait_for lab_on server02 test -d /usr/local/lib/systemd/system/records.service.d
 require "the service moves to the local node" lab_baton failover --wait
-check "... and the client follows" wait_for 10 lab_served_by server02
-require "the local node gets the shutdown unit" wait_for 30 lab_on server02 systemctl is-active "baton-$LAB_GROUP-shutdown"
-check "on_gain has run" wait_for 10 lab_on server02 test -e /run/gained
+check "... and the client follows" wait_for lab_served_by server02
+require "the local node gets the shutdown unit" wait_for lab_on server02 systemctl is-active "baton-$LAB_GROUP-shutdown"
+check "on_gain has run" wait_for lab_on server02 test -e /run/gained
 check "systemctl reload" lab_on server02 systemctl reload batond
 lab_reboot server02
-check "a reboot hands the service over" wait_for 30 lab_served_by server01
+check "a reboot hands the service over" wait_for lab_served_by server01

@@ -6,13 +6,13 @@ lab_enter systemd "$@"
 lab_up mail
 for server in server01 server02; do
     lab_on $server env SYSTEMCTL_SKIP_SYSV=1 systemctl --quiet disable --now postfix dovecot &&
-        wait_for 30 not lab_on $server pgrep -x 'master|dovecot' || lab_broken "the units do not stop"
+        wait_for not lab_on $server pgrep -x 'master|dovecot' || lab_broken "the units do not stop"
 done
 lab_configure standby=cold postfix_config=/etc/postfix dovecot_config=/etc/dovecot/dovecot.conf failback=false
 require "batond starts" lab_start_batond
-require "server01 serves" wait_for 60 lab_all_well server01
+require "server01 serves" wait_for lab_all_well server01
 check "the service moves" lab_baton failover --wait
-check "server02 serves" wait_for 30 lab_all_well server02
+check "server02 serves" wait_for lab_all_well server02
 
 # Baton's status check runs `master -t` on the standby too, so the process name alone does not identify Postfix.
 has_master() { lab_on "$1" pgrep -af '^[^ ]*/master -w'; }

@@ -34,7 +34,7 @@ is_quiet() { list_probes | awk 'NR > 1 && $1 - last >= 14 { found = 1 } { last =
 
 require "the servers get tables" lab_each add_tables
 lab_guard same_files=/etc/site failback=false
-check "the probes become rare" wait_for 90 is_quiet
+check "the probes become rare" wait_for is_quiet
 preflight
 check "equal servers pass with their own names" not names '^(same-|mailboxes|recipient|soft-bounce)'
 check "a real recipient was tried" grep -q 'post@baton.test is accepted' "$LAB_DIR/preflight"
@@ -64,10 +64,10 @@ preflight
 check "a deferred probe is no fault" not names '^(recipient|probes)'
 check "the advice has helped" not names '^soft-bounce'
 lab_each set_postfix smtpd_recipient_restrictions= virtual_alias_maps=hash:/etc/postfix/missing
-check "a missing table is noticed on both servers" wait_for 20 lab_status 'all(.nodes[]; .healthy == "no")'
+check "a missing table is noticed on both servers" wait_for lab_status 'all(.nodes[]; .healthy == "no")'
 check "nothing was restarted" not lab_log_has event=remediation
 check "nothing was moved" not lab_log_has 'failover begins'
 
 set_postfix server02 virtual_alias_maps=hash:/etc/postfix/virtual
-check "a server that differs still takes over" wait_for 90 lab_is_active server02
-check "mail is accepted" lab_await_write 30
+check "a server that differs still takes over" wait_for lab_is_active server02
+check "mail is accepted" lab_await_write

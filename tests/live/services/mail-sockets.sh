@@ -28,14 +28,14 @@ lab_guard standby=hot failback=false
 require "a user logs in" logs_in
 
 lab_on server01 rm $SOCKET
-check "the fault is named" wait_for 60 lab_log_has "can't check logins through private/auth"
-require "a restart brings a deleted socket back" wait_for 60 lab_log_has 'restart in place done'
-require "... without a move" wait_for 60 lab_all_well server01
+check "the fault is named" wait_for lab_log_has "can't check logins through private/auth"
+require "a restart brings a deleted socket back" wait_for lab_log_has 'restart in place done'
+require "... without a move" wait_for lab_all_well server01
 check "a user logs in again" logs_in
 
 lab_on server01 sh -c "rm /etc/dovecot/socket.conf $SOCKET && doveadm reload"
-require "server02 takes over if Dovecot's configuration lacks the socket" wait_for 120 lab_is_active server02
+require "server02 takes over if Dovecot's configuration lacks the socket" wait_for lab_is_active server02
 check "a user logs in there" logs_in
-check "server01 is not healthy" wait_for 30 lab_status '.nodes[0].healthy == "no"'
+check "server01 is not healthy" wait_for lab_status '.nodes[0].healthy == "no"'
 add_socket server01
-check "... until it has the socket" wait_for 60 lab_status '.nodes[0].healthy == "yes"'
+check "... until it has the socket" wait_for lab_status '.nodes[0].healthy == "yes"'

@@ -69,14 +69,6 @@ check() { # TITLE COMMAND…
     fi
 }
 
-await() {
-    local deadline=$((SECONDS + 60))
-    until "$@"; do
-        [ $SECONDS -lt $deadline ] || return 1
-        sleep 0.1
-    done
-}
-
 cat "$scripts"/{linux/limit,remote/find_owner,mail/common,mail/queue_place,mail/queue}.sh >"$work/queue.sh"
 look() { postfix_config=$MAIL_CONFIG sh "$work/queue.sh" "${1:-look}" "${cursor[@]}" "${@:2}" >"$work/seen" && sees '^end$'; }
 sees() { grep -Eq -- "$1" "$work/seen"; }
@@ -93,23 +85,23 @@ with smtplib.SMTP("127.0.0.1", local_hostname="client.baton.test") as smtp:
 END
 }
 
-is_blocked_by() { empty_queue && send "$1" && await shows '^resting 1$' && sees "^blocked 1 .*$2"; } # RECIPIENT REASON
-reconfigure() { postconf -e "$@" && postfix stop && await shows '^running no$' && postfix start; } 2>/dev/null
+is_blocked_by() { empty_queue && send "$1" && wait_for shows '^resting 1$' && sees "^blocked 1 .*$2"; } # RECIPIENT REASON
+reconfigure() { postconf -e "$@" && postfix stop && wait_for shows '^running no$' && postfix start; } 2>/dev/null
 
 check "a queue that Postfix has never used is empty" shows '^running no$'
 postfix start >"$work/log" 2>&1 || { cat "$work/log" "$work/mail.log" && exit 2; }
 check "Postfix runs" shows '^running yes$'
 
 send a@dead.test a@grey.test a@spam.test full@baton.test nobody-has-this-name@local.test
-check "five mails are deferred" await shows '^resting 5$'
+check "five mails are deferred" wait_for shows '^resting 5$'
 check "other domains, a full mailbox and an unknown user block nothing" not sees '^blocked'
 continue_later
 check "an unchanged queue is not read again" shows '^unchanged$'
 send lmtp@baton.test
-check "a later mail is read" await shows '^blocked 1 connect to .*private/nobody'
+check "a later mail is read" wait_for shows '^blocked 1 connect to .*private/nobody'
 continue_later
 send b@dead.test
-check "... and stays blocked" await eval 'shows "^resting 7$" && sees "^blocked 1 "'
+check "... and stays blocked" wait_for eval 'shows "^resting 7$" && sees "^blocked 1 "'
 postsuper -h ALL 2>/dev/null
 check "mail on hold counts" shows '^resting 7$'
 check "... but is not blocked" not sees '^blocked'
@@ -120,35 +112,35 @@ check "LMTP at the server's own address is dead" is_blocked_by own@baton.test '1
 check "a transport is missing" is_blocked_by lost@baton.test 'mail transport unavailable'
 
 empty_queue && send a@slow.test
-check "mail for a slow domain is active" await eval 'look list && sees "^mail active"'
+check "mail for a slow domain is active" wait_for eval 'look list && sees "^mail active"'
 check "... and does not wait for this server" eval 'shows "^moving 1$" && not sees ^waiting'
 send hung@baton.test
-check "mail for a hung LMTP server does" await shows '^waiting active 1 '
+check "mail for a hung LMTP server does" wait_for shows '^waiting active 1 '
 
 empty_queue && reconfigure 'content_filter=smtp:[127.0.0.1]:10024'
 check "a filter is dead" is_blocked_by a@dead.test '127.0.0.1.:10024: Connection refused'
 empty_queue && reconfigure 'content_filter=smtp:[127.0.0.1]:2503' && send a@dead.test
-check "a filter hangs" await eval 'look list && sees "^mail active" && shows "^waiting active 1 "'
+check "a filter hangs" wait_for eval 'look list && sees "^mail active" && shows "^waiting active 1 "'
 
 empty_queue && reconfigure content_filter= non_smtpd_milters=inet:127.0.0.1:8891 && sendmail anna@baton.test <<<hi
-check "a dead milter keeps mail in maildrop" await shows '^waiting maildrop 1 '
+check "a dead milter keeps mail in maildrop" wait_for shows '^waiting maildrop 1 '
 cat "$scripts"/{remote/find_owner,mail/common,mail/last_warning}.sh >"$work/warning.sh"
-check "... and the log says so" await eval 'postfix_config=$MAIL_CONFIG sh "$work/warning.sh" | grep "Milter service"'
+check "... and the log says so" wait_for eval 'postfix_config=$MAIL_CONFIG sh "$work/warning.sh" | grep "Milter service"'
 
 
 # The commands of "Saving queued mail" in baton-mail(7).
 save_mail() { sed -n '/^for queue in maildrop/,/^done/p' "$scripts/../../tools/manual/how-to/baton-mail.7.md" | sed "s,/mnt/old,$work/old," | sh -e; }
-empty_queue && reconfigure non_smtpd_milters= defer_transports=virtual && send anna@baton.test && await shows '^resting 1$'
+empty_queue && reconfigure non_smtpd_milters= defer_transports=virtual && send anna@baton.test && wait_for shows '^resting 1$'
 check "a deferred transport blocks nothing" not sees '^blocked'
 cp -a "$work/spool" "$work/old" && empty_queue && reconfigure defer_transports=
-check "the manual saves another server's mail" eval 'save_mail && postkick public pickup W && await grep -rq Subject "$work/boxes/anna/new"'
+check "the manual saves another server's mail" eval 'save_mail && postkick public pickup W && wait_for grep -rq Subject "$work/boxes/anna/new"'
 reconfigure non_smtpd_milters=inet:127.0.0.1:8891 && sendmail anna@baton.test <<<hi
 
 check "a standby leaves a shared queue alone" eval 'look own "$work" && sees "^shared yes$" && not sees ^running'
 check "a queue that may not be read is not empty" not setpriv --reuid 65534 --clear-groups env postfix_config="$MAIL_CONFIG" \
     sh "$work/queue.sh" look 0 0
 postfix stop 2>/dev/null
-check "a stopped queue is counted" await eval 'shows "^running no$" && sees "^moving 1$"'
+check "a stopped queue is counted" wait_for eval 'shows "^running no$" && sees "^moving 1$"'
 
 # The wizard's move of the queue, and its undo, while cron keeps sending.
 wizard() {

@@ -4,6 +4,8 @@
 set -u
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" namespaces postfix flock lua5.4 ip
+# shellcheck source=tests/assert
+. "$(dirname "$0")/../../assert"
 here=$(cd "$(dirname "$0")" && pwd)
 [ -n "${BATON_POSTFIX_INSIDE:-}" ] || BATON_POSTFIX_INSIDE=1 exec unshare --net --pid --fork --kill-child --mount-proc "$0" "$@"
 ip link set lo up || exit 2 # Postfix needs a network address
@@ -62,7 +64,7 @@ master=$(tr -cd 0-9 <"$work/spool/pid/master.pid")
 rm "$work/spool/pid/master.pid"
 expect_status 0 "it has lost its pid file"
 sh "$work/stop" "$work/etc"
-timeout 20 sh -c "while [ -e /proc/$master/exe ]; do sleep 0.02; done" || { echo "the stop has left the master" && exit 1; }
+timeout "$WAIT_LIMIT_S" sh -c "while [ -e /proc/$master/exe ]; do sleep 0.02; done" || { echo "the stop has left the master" && exit 1; }
 expect_status 3 "it was stopped without its pid file"
 echo "$passed passed, $failed failed"
 [ $failed -eq 0 ]

@@ -119,27 +119,27 @@ restart_with "BIND=$LAB_FLOATING"
 configure fence=hook licence_until=2099-12-31
 require "batond starts" lab_start_batond
 ready() { lab_baton status $LAB_GROUP --json | jq -e ".groups[0].readiness | ($1)"; }
-check "server01 is adopted" wait_for 60 lab_all_well server01
-check "each check is made" wait_for 60 ready '[.checks[].since] | all'
+check "server01 is adopted" wait_for lab_all_well server01
+check "each check is made" wait_for ready '[.checks[].since] | all'
 check "only the drill is missing" ready '[.checks[] | select(.outcome != "ok") | .name] == ["drill"] and (.ok | not)'
 check "the missing drill is advice" grep -q "^advice  *No planned move was tested" <(lab_baton status --details)
 check "a move there" lab_baton failover --wait
-check "server01 is ready again" wait_for 60 lab_all_well server02
+check "server01 is ready again" wait_for lab_all_well server02
 check "and back" lab_baton failback --wait
-check "the two moves count as a drill: all checks pass" wait_for 60 ready '.ok'
+check "the two moves count as a drill: all checks pass" wait_for ready '.ok'
 all_checks_pass() { lab_baton status --details | grep -E '^  ([0-9]+) of \1 periodic checks passed$'; }
-check "status reports that all checks pass" wait_for 30 all_checks_pass
+check "status reports that all checks pass" wait_for all_checks_pass
 check "and preflight" with_config preflight
-check "the ready hook ran" wait_for 20 grep -q "^ready" "$LAB_DIR/controller/told"
+check "the ready hook ran" wait_for grep -q "^ready" "$LAB_DIR/controller/told"
 
 lab_on server02 sed -i '$a <!-- -->' "$SERVICE/failoverConfig.xml"
-check "a file that differs is seen" wait_for 60 grep -q "^unready.*failover-same failed" "$LAB_DIR/controller/told"
+check "a file that differs is seen" wait_for grep -q "^unready.*failover-same failed" "$LAB_DIR/controller/told"
 check "the difference is in the history" grep -q "check failover-same failed: not as on server01: server02" \
     <(lab_baton history $LAB_GROUP --events)
 check "status names the difference" grep -q "A failover may fail.*not as on server01: server02" <(lab_baton status)
-check "the difference has caused no move" wait_for 5 lab_is_active server01
+check "the difference has caused no move" wait_for lab_is_active server01
 smartermail_use_share server02
-check "all checks pass again after the repair" wait_for 60 ready '.ok'
+check "all checks pass again after the repair" wait_for ready '.ok'
 
 # ---- baton status --servers ------------------------------------------------------------------------------
 

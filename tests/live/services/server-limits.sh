@@ -51,11 +51,11 @@ lab_serve_on server01 >/dev/null
 { lab_group_xml "${LAB_QUICK[@]}" settle=0 && for number in 1 2 3; do other_group $number; done; } | lab_configure_groups
 began=$EPOCHREALTIME
 require "batond starts" lab_start_batond
-require "all groups are ready" wait_for 60 all_groups_well
+require "all groups are ready" wait_for all_groups_well
 check "a reload" lab_baton reload
 lab_stop_batond
 require "batond starts again" lab_start_batond
-require "all groups are ready again" wait_for 60 all_groups_well
+require "all groups are ready again" wait_for all_groups_well
 check "a drill" lab_baton drill "$LAB_GROUP" --wait
 check "no ssh probe has failed" not lab_log_has 'ssh [a-z]* → fail'
 
@@ -73,7 +73,7 @@ done
     check "the aggressive filter for Dovecot matches" fail2ban_matches 'dovecot[mode=aggressive]'
 
 require "Postfix gets a rate limit" set_postfix server01 smtpd_client_connection_rate_limit=3
-check "the probes exceed it" wait_for 30 is_rate_limited
+check "the probes exceed it" wait_for is_rate_limited
 lab_write server02 /etc/fail2ban/jail.local <<END
 [DEFAULT]
 backend = polling
@@ -88,7 +88,7 @@ logpath = /etc/hostname
 filter = dovecot[mode=aggressive]
 END
 require "fail2ban starts" lab_on server02 systemctl start fail2ban
-require "its jail is up" wait_for 30 lab_on server02 fail2ban-client status dovecot
+require "its jail is up" wait_for lab_on server02 fail2ban-client status dovecot
 preflight >"$LAB_DIR/preflight"
 check "preflight names Postfix's exemption" grep -F "$controller to smtpd_client_event_limit_exceptions" "$LAB_DIR/preflight"
 check "preflight names fail2ban's exemption" grep -F "on server02: add $controller $(lab_address server01) to ignoreip" \

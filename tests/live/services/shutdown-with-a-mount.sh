@@ -15,14 +15,14 @@ service_start() { lab_on "$1" systemctl start srv-data.mount records; }
 lab_resource_xml() { echo "<unit name='srv-data.mount'/><unit name='records.service' port='7000' stop-timeout='3'/>"; }
 SERVICE_SETTINGS=()
 lab_guard "${LAB_QUICK[@]}"
-require "server01 has its shutdown unit" wait_for 30 lab_on server01 systemctl is-active baton-mail-shutdown
+require "server01 has its shutdown unit" wait_for lab_on server01 systemctl is-active baton-mail-shutdown
 
 # The node must prove the stop by itself, so suspend batond to keep it from sending a stop.
 kill -STOP "$LAB_BATOND"
 lab_on server01 systemctl --no-block exit
-check "server01 proves its stop" wait_for 60 lab_on server01 test -e /run/baton-mail-shutdown/stopped
+check "server01 proves its stop" wait_for lab_on server01 test -e /run/baton-mail-shutdown/stopped
 kill -CONT "$LAB_BATOND"
-require "server01 shuts down" wait_for 60 systemd_is_empty server01
+require "server01 shuts down" wait_for systemd_is_empty server01
 lab_power_off server01
-check "server02 takes over" wait_for 45 lab_is_active server02
+check "server02 takes over" wait_for lab_is_active server02
 check "server02 has the mount" lab_on server02 findmnt /srv/data

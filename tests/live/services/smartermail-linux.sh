@@ -28,25 +28,25 @@ check "a planned move" lab_baton failover --to server02 --wait
 check "server02 alone serves" serves_alone server02 server01
 check "server01's unit was stopped" operations_are server01 stop
 check "server02's unit was started" operations_are server02 start
-require "server02 is Active" wait_for 30 lab_all_well server02
-check "its probe smtp passes" wait_for 30 lab_status 'any(.nodes[1].probes[]; .name == "smtp" and .status == "ok")'
+require "server02 is Active" wait_for lab_all_well server02
+check "its probe smtp passes" wait_for lab_status 'any(.nodes[1].probes[]; .name == "smtp" and .status == "ok")'
 check "probe failures during its start have not degraded it" not lab_log_has 'server02 Active → Degraded'
 
 lab_kill_service server02
-require "the service of server02 dies: server01 takes over" wait_for 60 lab_is_active server01
+require "the service of server02 dies: server01 takes over" wait_for lab_is_active server01
 check "server01 alone serves" serves_alone server01 server02
 check "that failure has degraded server02" lab_log_has 'server02 Active → Degraded'
 
 # The share probe rates the server, not the service, so the group moves to a server that has the share.
-require "server02 can take over" wait_for 60 lab_all_well server01
+require "server02 can take over" wait_for lab_all_well server01
 lab_on server01 umount -l $LAB_SHARE
-require "the share of server01 is gone: server02 takes over" wait_for 60 lab_is_active server02
+require "the share of server01 is gone: server02 takes over" wait_for lab_is_active server02
 check "server02 alone serves again" serves_alone server02 server01
 mount_share server01
 
-require "server01 can take over" wait_for 60 lab_all_well server02
+require "server01 can take over" wait_for lab_all_well server02
 lab_power_off server02
-check "server02 loses power: server01 takes over, after the fence" wait_for 60 lab_is_active server01
+check "server02 loses power: server01 takes over, after the fence" wait_for lab_is_active server01
 check "and serves" serves server01
 
 check "batond ends" lab_stop_batond

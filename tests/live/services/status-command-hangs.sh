@@ -12,4 +12,4 @@ done
 lab_guard "${LAB_QUICK[@]}" status=/opt/ping expect=220
 
 lab_on server01 start-stop-daemon --stop --signal STOP --pidfile /run/records.pid
-check "server02 takes over" wait_for 70 lab_is_active server02
+check "server02 takes over" wait_for lab_is_active server02

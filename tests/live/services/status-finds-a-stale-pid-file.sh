@@ -12,4 +12,4 @@ lab_guard "${LAB_QUICK[@]}" "status=start-stop-daemon --status --name record-ser
 
 lab_power_off server01
 lab_boot server01
-check "the service comes back" lab_await_answer 60
+check "the service comes back" lab_await_answer

@@ -19,4 +19,4 @@ lab_guard "${LAB_QUICK[@]}"
 
 move_prints() { { lab_baton failover --wait 2>&1 || :; } | grep -F "$1"; }
 check "the move names the process that is left" move_prints 'has closed port'
-check "the client is served when it has ended" wait_for 60 lab_served
+check "the client is served when it has ended" wait_for lab_served

@@ -31,7 +31,7 @@ touches_nothing() {
     describe_lab >"$LAB_DIR/before"
     strace -ff -y -o "$LAB_DIR/trace" -e trace=prctl,%network,%process,write,writev -p "$LAB_BATOND" 2>"$LAB_DIR/tracer" &
     tracer=$!
-    wait_for 10 grep -q attached "$LAB_DIR/tracer" && lab_baton failover --dry-run && lab_baton maintenance server01 --dry-run &&
+    wait_for grep -q attached "$LAB_DIR/tracer" && lab_baton failover --dry-run && lab_baton maintenance server01 --dry-run &&
         lab_baton maintenance server02 --until 1h --dry-run && lab_baton reload --dry-run && lab_baton simulate crash server01
     kill $tracer && wait $tracer
     mapfile -t traces < <(grep -l 'PR_SET_NAME, "baton-dry-run' "$LAB_DIR"/trace.*)
@@ -49,7 +49,7 @@ does_as_shown() {
     rows=$(count_rows) && : >"$LAB_DIR/hooks" && answers '.warning == null' "$@" --dry-run && lab_baton "$@" || return
     diff <(jq -r '.present_ms as $now | .timeline[] | select(.at_ms >= $now and (.kind == "step" and .begins or .kind == "state")) |
         "\(.node) \(.to // .name)"' "$LAB_DIR/dry.json") <(list_rows | tail -n +$((rows + 1)) |
-        jq -r 'select(.kind == "step-begin" or .kind == "transition") | "\(.node) \(.to // .name)"') && wait_for 10 has_same_hooks
+        jq -r 'select(.kind == "step-begin" or .kind == "transition") | "\(.node) \(.to // .name)"') && wait_for has_same_hooks
 }
 
 check "dry runs send nothing to a node, run no hook, and record nothing" touches_nothing
@@ -65,7 +65,7 @@ require "server01 serves" settles_on server01
 
 check "a crash of the service would be repaired" answers '.outcome.serves == "server01"' simulate crash_service server01
 lab_kill_service server01
-require "the only restart is used" wait_for 60 lab_log_has "restart in place done"
+require "the only restart is used" wait_for lab_log_has "restart in place done"
 require "server01 serves again" settles_on server01
 check "without restarts left, it would move" shows 'server02 +Standby → FailingOver' simulate crash_service server01 --save "$LAB_DIR/saved.lua"
 check "the saved scenario does the same" shows 'server02 +Standby → FailingOver' simulate "$LAB_DIR/controller/baton.xml" "$LAB_DIR/saved.lua"
@@ -92,6 +92,6 @@ check "a pause counts" shows 'still DOWN, because the group is paused' simulate 
 require "the group is resumed" lab_baton resume
 require "both nodes are checked again" settles_on server02
 lab_power_off server01
-require "batond notices the dead standby" wait_for 60 lab_status '.nodes[0] | .state == "Degraded" and (.health_why | test("ssh failed [0-9][0-9]"))'
+require "batond notices the dead standby" wait_for lab_status '.nodes[0] | .state == "Degraded" and (.health_why | test("ssh failed [0-9][0-9]"))'
 check "a dead standby counts" answers '.outcome.serves == null and all(.warning | strings; test("^a real move may fail"))' simulate crash server02
 check "... until it boots" answers '.outcome.serves == "server01"' simulate crash server02 at 1m recover server01

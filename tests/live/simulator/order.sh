@@ -21,7 +21,7 @@ END
 done
 lab_guard fence=hook 'on_gain=sh /opt/note gain' 'on_loss=sh /opt/note loss'
 require "both nodes are well" settles_on server01
-require "the adoption has run on_gain" wait_for 30 on server01 'grep gain /run/order'
+require "the adoption has run on_gain" wait_for on server01 'grep gain /run/order'
 
 predict() { # ARGUMENT…
     : >"$LAB_DIR/order"
@@ -44,11 +44,11 @@ is_as_predicted() {
 for move in failover:server02 failback:server01; do
     require "a ${move%:*} is predicted" predict "${move%:*}" --dry-run
     require "... and succeeds" lab_baton "${move%:*}" --wait
-    check "... in the order: $(paste -sd, "$LAB_DIR/predicted")" wait_for 20 is_as_predicted
+    check "... in the order: $(paste -sd, "$LAB_DIR/predicted")" wait_for is_as_predicted
     require "${move#*:} serves" settles_on "${move#*:}"
 done
 
 echo before-move.d/10-first >"$LAB_DIR/failing"
 require "a veto is predicted" predict simulate fail_hook before-move.d/10-first failover
 check "... and prevents the move" not lab_baton failover --wait
-check "... in the order: $(paste -sd, "$LAB_DIR/predicted")" wait_for 20 is_as_predicted
+check "... in the order: $(paste -sd, "$LAB_DIR/predicted")" wait_for is_as_predicted

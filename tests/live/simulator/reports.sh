@@ -63,13 +63,13 @@ compare() {
 
     reset_server >/dev/null 2>&1
     if [ -z "${BEFORE:-}" ]; then
-        service_start server01 && wait_for 30 reports_running || lab_broken "can't start the service"
+        service_start server01 && wait_for reports_running || lab_broken "can't start the service"
     fi
     while read -r -u 7 -a words; do
         "play_${words[2]}" "${words[@]:3}" >"$LAB_DIR/faults.log" 2>&1 ||
             lab_broken "can't play ${words[*]:2}: $(tail -n 3 "$LAB_DIR/faults.log")"
     done 7< <("$LAB_HERE/read-scenario" "$LAB_DIR/situation.lua" | grep '^at 30000 ')
-    check "$1: the script agrees" wait_for 15 reports_agree
+    check "$1: the script agrees" wait_for reports_agree
 }
 
 # There is no batond to check the status.

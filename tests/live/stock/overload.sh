@@ -49,7 +49,7 @@ set_up() {
 
 guard() {
     require "baton new guards $TITLE" run_wizard
-    require "... on server01" wait_for 60 lab_headline_has 'runs on server01'
+    require "... on server01" wait_for lab_headline_has 'runs on server01'
 }
 
 # The wizard also fails for local files that the administrator has yet to move or accept.
@@ -63,13 +63,13 @@ fill() {
         >"$LAB_DIR/$NAME" &
 }
 
-await_sessions() { require "$TITLE serves clients" wait_for 30 has_event open; }
+await_sessions() { require "$TITLE serves clients" wait_for has_event open; }
 
 check_left_alone() {
     check "$TITLE has no room for some clients" test "$(has_event open | wc -l)" -lt "$CROWD"
     check "... drops no session" not has_event dropped
     check "... is not repaired" not list_repairs
-    check "... and is called full" wait_for 10 is_called_full || lab_baton status "$NAME" --details
+    check "... and is called full" wait_for is_called_full || lab_baton status "$NAME" --details
 }
 
 # Suspends all processes in the control group of the first daemon that listens.
@@ -82,10 +82,10 @@ suspend() {
 
 check_repair() {
     local began
-    check "the hang of $TITLE is repaired" wait_for 60 list_repairs || return
+    check "the hang of $TITLE is repaired" wait_for list_repairs || return
     began=$(list_repairs | tail -n 1 | cut -d . -f 1)
     check "... after $((began - HUNG_AT[$NAME])) s" test $((began - HUNG_AT[$NAME])) -le $REPAIR_S
-    check "... and it serves clients again" wait_for 150 has_event open "$began"
+    check "... and it serves clients again" wait_for has_event open "$began"
 }
 
 machines_up

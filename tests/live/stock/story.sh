@@ -39,7 +39,7 @@ is_standby_idle() {
     for daemon in "${DAEMONS[@]}"; do not find_daemon "$(find_standby)" "$daemon" || return; done
 }
 
-settles() { wait_for 30 has_all_daemons && lab_await_write 30 && wait_for 40 is_ready && is_standby_idle; }
+settles() { wait_for has_all_daemons && lab_await_write && wait_for is_ready && is_standby_idle; }
 
 # with_connection COMMAND…: runs the command while another client stays connected.
 with_connection() {
@@ -47,7 +47,7 @@ with_connection() {
     : >"$LAB_DIR/session"
     lab_exec client "$LAB_CLIENT" "$SERVICE_PROTOCOL" "$LAB_FLOATING" "$SERVICE_PORT" >"$LAB_DIR/session" &
     client=$!
-    wait_for 15 grep server "$LAB_DIR/session" && "$@" || status=1
+    wait_for grep server "$LAB_DIR/session" && "$@" || status=1
     kill $client
     return $status
 }
@@ -88,23 +88,23 @@ play_restart() { lab_ask lab_on "$1" systemctl restart "${UNITS[@]}" && settles 
 play_drill() { lab_ask drill && drill_said "observed the service's files" && settles && lab_served_by "$1"; }
 play_move() { lab_ask with_connection lab_baton failover --wait && settles && not lab_served_by "$1"; }
 play_failback() { lab_ask lab_baton failback --wait && settles && lab_served_by server01; }
-play_reboot() { lab_reboot "$1" && wait_for 30 has_login "$1" && settles; }
+play_reboot() { lab_reboot "$1" && wait_for has_login "$1" && settles; }
 play_kill() { lab_ask with_connection kill_daemon "$@"; }
 play_hang() { lab_event hang && lab_ask suspend_daemon "$@"; }
-play_boot() { lab_boot "$1" && settles && wait_for 40 is_resolved; }
+play_boot() { lab_boot "$1" && settles && wait_for is_resolved; }
 play_cable() { lab_ask pull_cable "$1" "$(find_standby)"; }
-play_plug() { lab_plug_cable "$1" clients && settles && wait_for 40 is_resolved; }
+play_plug() { lab_plug_cable "$1" clients && settles && wait_for is_resolved; }
 
 # The service's package stops and starts its units with the commands that debhelper writes, which start no disabled unit.
-# The next package takes until the service is back, or longer than an outage may last.
+# The next package takes until the service is back.
 play_upgrade() {
     local dpkg status=0
     build_package "$1" service "preinst=deb-systemd-invoke stop ${UNITS[*]}" "postinst=deb-systemd-invoke start ${UNITS[*]}"
-    build_package "$1" slow 'postinst=touch /run/slow; timeout 40 sh -c "while [ -e /run/slow ]; do sleep 0.2; done"'
+    build_package "$1" slow 'postinst=touch /run/slow; while [ -e /run/slow ]; do sleep 0.2; done'
     lab_event asked
     on "$1" 'dpkg --no-triggers --install /opt/service.deb /opt/slow.deb' &
     dpkg=$!
-    wait_for 60 on "$1" 'test -e /run/slow' && lab_await_write 15 || status=1
+    wait_for on "$1" 'test -e /run/slow' && lab_await_write || status=1
     on "$1" 'rm /run/slow'
     wait $dpkg || status=1
     lab_event asked-end
@@ -126,25 +126,25 @@ has_login() { on "$1" 'journalctl --boot --unit ssh | grep Accepted'; }
 
 is_resolved() { grep -h '^Subject:.*a failure' "$MAILBOX"/mail.* | tail -n 1 | grep -E 'resolved|after a failure'; }
 
-pull_cable() { lab_pull_cable "$1" clients && wait_for 60 lab_is_active "$2"; } # SERVER STANDBY
+pull_cable() { lab_pull_cable "$1" clients && wait_for lab_is_active "$2"; } # SERVER STANDBY
 
 kill_daemon() { # SERVER NAME
     local pid
     pid=$(find_daemon "$1" "$2") && on "$1" "pgrep --exact $2; kill -KILL $pid" >"$LAB_DIR/old-pids" || return
-    wait_for 40 is_replaced "$@" && settles
+    wait_for is_replaced "$@" && settles
 }
 
 # If the kills have used up the restarts, the service moves, and the old server counts as unrepaired.
 suspend_daemon() { # SERVER NAME
     local or_else="A failover may fail. $1 is unrepaired"
     on "$1" "pgrep --exact $2 | tee /run/suspended; xargs kill -STOP </run/suspended" >"$LAB_DIR/old-pids" || return
-    wait_for $((HANG_MAX_MS / 1000)) is_replaced "$@" && settles
+    wait_for $((2 * HANG_MAX_MS / 1000)) is_replaced "$@" && settles
 }
 
 alarms_on_hang() { # SERVER NAME
-    wait_for 40 is_resolved || return # An all-clear for the last chapter would be false during the hang.
+    wait_for is_resolved || return # An all-clear for the last chapter would be false during the hang.
     lab_event hang && on "$1" "pgrep --exact $2 >/run/suspended; xargs kill -STOP </run/suspended" || return
-    wait_for 70 lab_headline_has 'has not moved' && on "$1" 'xargs kill -CONT </run/suspended' && settles
+    wait_for lab_headline_has 'has not moved' && on "$1" 'xargs kill -CONT </run/suspended' && settles
 }
 
 # The children of a killed daemon have its name, and may serve for a while.
@@ -156,18 +156,18 @@ is_replaced() { # SERVER NAME
 play_power() {
     local standby
     standby=$(find_standby)
-    lab_ask lab_power_off "$1" && wait_for 60 advises_confirmation "$1" || return
-    lab_baton confirm-stopped app "$1" --reason "its power is off" && wait_for 40 lab_is_active "$standby"
+    lab_ask lab_power_off "$1" && wait_for advises_confirmation "$1" || return
+    lab_baton confirm-stopped app "$1" --reason "its power is off" && wait_for lab_is_active "$standby"
 }
 advises_confirmation() { lab_baton status | tr -s ' \n' ' ' | grep "baton confirm-stopped app $1"; }
 
 play_remove() {
     lab_baton remove app --yes && lab_parallel "${LAB_NODES[*]}" is_clean || return
-    lab_reboot "$(find_standby)" && is_standby_idle && lab_await_write 15 && has_all_daemons
+    lab_reboot "$(find_standby)" && is_standby_idle && lab_await_write && has_all_daemons
 }
 is_clean() { on "$1" '! find /etc /usr/local /run/systemd/system ! -type d -path "*baton*" | grep .'; }
 
-# play TITLE CHAPTER SERVER [ARGUMENT]: plays a chapter, and checks its longest outage.
+# play TITLE CHAPTER SERVER [ARGUMENT]: plays a chapter, and reports its longest outage.
 play() {
     local began=$EPOCHREALTIME answered outage_ms limit_ms=$OUTAGE_MAX_MS
     [ "$2" != hang ] || limit_ms=$HANG_MAX_MS
@@ -177,7 +177,7 @@ play() {
     fi
     echo "$began $EPOCHREALTIME $2 $3" >>"$EVIDENCE/chapters"
     outage_ms=$(lab_outage "$answered")
-    check "$1, with an outage of $outage_ms ms" test "$outage_ms" -le $((limit_ms + START_MS))
+    report_time "$outage_ms" $((limit_ms + START_MS)) "$TITLE: $1"
     if [ "$outage_ms" -gt "${OUTAGE_MS[$2]:-0}" ]; then
         OUTAGE_MS[$2]=$outage_ms
     fi
@@ -235,8 +235,8 @@ fi
 echo "0 $EPOCHREALTIME prepare server02" >>"$EVIDENCE/chapters"
 : >"$LAB_DIR/server03/runs-batond"
 lab_start_client
-require "the client is served" lab_await_write 15
-require "the standby is untested" wait_for 40 lab_headline_has 'server02 is ready, but untested'
+require "the client is served" lab_await_write
+require "the standby is untested" wait_for lab_headline_has 'server02 is ready, but untested'
 
 # Planned work comes first. After a fault, a false alarm would be hidden in the messages about that fault.
 play "a drill" drill server01

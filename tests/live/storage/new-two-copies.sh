@@ -59,7 +59,7 @@ has_entry() { on "$1" "ldapsearch -x -H ldap://127.0.0.1 -s base -b $2"; }
 
 require "OpenLDAP is installed" lab_parallel "${LAB_NODES[*]}" install_ldap
 require "... and takes an entry" write_entry "$one" 'dn: o=shop' 'objectClass: organization'
-require "... which it replicates" wait_for 30 has_entry server02 o=shop
+require "... which it replicates" wait_for has_entry server02 o=shop
 ldap=(--unit slapd --address "$floating")
 check "a cold standby is refused" refuses "slapd.service replicates itself" new "${ldap[@]}"
 check "... with the alternative" said "--shape proxy"
@@ -69,7 +69,7 @@ require "... and the replica still runs" on server02 'systemctl is-active slapd'
 require "the alternative is set up" new "${ldap[@]}" --shape proxy
 require "... and moves" lab_ask lab_baton failover slapd --wait
 check "a client writes to server02" write_entry "$floating" 'dn: ou=new,o=shop' 'objectClass: organizationalUnit'
-check "... which reaches server01" wait_for 30 has_entry server01 ou=new,o=shop
+check "... which reaches server01" wait_for has_entry server01 ou=new,o=shop
 require "the address moves back" lab_ask lab_baton failback slapd --wait
 configure_ldap server02 ''
 check "a read-only replica is no ready standby" not lab_baton preflight slapd
@@ -84,11 +84,11 @@ for server in "${LAB_NODES[@]}"; do
     on "$server" 'systemctl start cache; mkdir /srv/data'
 done
 cache=(--unit cache --address "$LAB_NET.102" --dry-run)
-require "Redis listens" wait_for 30 on server02 "redis-cli -h $one -p 7379 ping; redis-cli -p 7379 ping"
+require "Redis listens" wait_for on server02 "redis-cli -h $one -p 7379 ping; redis-cli -p 7379 ping"
 on server02 "systemd-run --quiet redis-cli -h $one -p 7379 subscribe news"
 check "a client on the standby is no replication" new "${cache[@]}"
 on server02 "redis-cli -p 7379 replicaof $one 7379" >/dev/null
-require "Redis replicates" wait_for 30 on server02 'redis-cli -p 7379 info | grep master_link_status:up'
+require "Redis replicates" wait_for on server02 'redis-cli -p 7379 info | grep master_link_status:up'
 check "a connection between the instances is one" refuses "on server02, it is connected to port 7379" new "${cache[@]}"
 
 # ---- An address with another holder -------------------------------------------------------------

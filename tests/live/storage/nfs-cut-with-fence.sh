@@ -6,14 +6,14 @@
 lab_enter kernel "$@"
 lab_up records
 lab_guard "${LAB_SLOW_GUEST[@]}" fence=hook
-require "the client writes" wait_for 30 lab_client_writes
+require "the client writes" wait_for lab_client_writes
 
 lab_cut server01 files
-require "Baton notices that the service does not work" wait_for 60 not lab_headline_has 'runs on server01'
+require "Baton notices that the service does not work" wait_for not lab_headline_has 'runs on server01'
 require "server02 takes over" wait_for 240 lab_is_active server02
 check "server01, which can't stop the service, was fenced" lab_is_off server01
-require "the client writes again" wait_for 120 lab_client_writes
+require "the client writes again" wait_for lab_client_writes
 
 lab_reconnect
 lab_is_on server01 || lab_boot server01
-check "server01 is a standby when the link is back" wait_for 180 lab_all_well server02
+check "server01 is a standby when the link is back" wait_for lab_all_well server02

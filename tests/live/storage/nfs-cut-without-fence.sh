@@ -6,13 +6,13 @@
 lab_enter kernel "$@"
 lab_up records
 lab_guard "${LAB_SLOW_GUEST[@]}"
-require "the client writes" wait_for 30 lab_client_writes
+require "the client writes" wait_for lab_client_writes
 
 lab_cut server01 files
-require "the client can't write" wait_for 10 not lab_client_writes
-require "status does not say that the service runs" wait_for 60 lab_headline_has DOWN
+require "the client can't write" wait_for not lab_client_writes
+require "status does not say that the service runs" wait_for lab_headline_has DOWN
 advises_confirmation() { lab_baton status | grep -E 'baton confirm-'; }
-require "status says what to do" wait_for 180 advises_confirmation
+require "status says what to do" wait_for advises_confirmation
 check "server02 was not started" not lab_on server02 systemctl is-active records
 
 lab_reconnect

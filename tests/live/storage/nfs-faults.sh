@@ -83,7 +83,7 @@ play_boots_last() {
     lab_boot files || lab_broken "the file server does not boot"
 }
 
-require "the client writes" wait_for 60 lab_client_writes
+require "the client writes" wait_for lab_client_writes
 for fault in "${faults[@]}"; do
     first_line=$(($(lab_log | wc -l) + 1))
     lab_event share-fault
@@ -94,8 +94,8 @@ for fault in "${faults[@]}"; do
     require "$fault: the service returns" wait_for 360 stores_data
     lab_event share-fault-end
     echo "$fault: the service stored data again after $((SECONDS - ended)) s"
-    require "$fault: both servers are healthy, and can write to the share" wait_for 120 is_settled
+    require "$fault: both servers are healthy, and can write to the share" wait_for is_settled
     if [ "$fault" = stale ]; then
-        check "each mount was called stale, and was mounted anew" wait_for 10 lab_each has_replaced_mount
+        check "each mount was called stale, and was mounted anew" wait_for lab_each has_replaced_mount
     fi
 done

@@ -12,7 +12,7 @@ printf '[Service]\nEnvironment=SERIAL=1\nTimeoutStopSec=3\n' |
     lab_write server01 /etc/systemd/system/records.service.d/test.conf &&
     lab_on server01 systemctl daemon-reload || lab_broken "can't change the unit"
 lab_guard "${LAB_SLOW_GUEST[@]}"
-require "the client writes" wait_for 30 lab_client_writes
+require "the client writes" wait_for lab_client_writes
 
 lab_cut server01 files
 check "server02 is not started" not wait_for 180 lab_served_by server02
@@ -21,5 +21,5 @@ has_process >/dev/null || lab_broken "the service has ended without its file ser
 
 lab_reconnect
 has_written() { ! lab_on server01 ps -L -C record-server -o stat= | grep D; }
-check "the old writes arrive" wait_for 180 has_written
-check "the client writes again" wait_for 180 lab_client_writes
+check "the old writes arrive" wait_for has_written
+check "the client writes again" wait_for lab_client_writes

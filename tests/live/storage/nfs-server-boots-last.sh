@@ -8,7 +8,7 @@ lab_up records
 # By default a mount is tried for 90 s before it fails.
 lab_each lab_on sh -c 'sed -i s/defaults/retry=0/ /etc/fstab && sync' || lab_broken "can't change fstab"
 lab_guard "${LAB_SLOW_GUEST[@]}"
-require "the client writes" wait_for 30 lab_client_writes
+require "the client writes" wait_for lab_client_writes
 
 lab_parallel "files server01 server02" lab_power_off
 lab_boot server01 server02 && lab_each lab_on systemctl --quiet is-failed "$LAB_SHARE" ||
@@ -18,6 +18,6 @@ check "nothing was written to the mount points" lab_each is_empty
 
 lab_boot files
 is_mounted() { lab_on server01 findmnt "$LAB_SHARE" || lab_on server02 findmnt "$LAB_SHARE"; }
-require "a server mounts the share" wait_for 60 is_mounted
+require "a server mounts the share" wait_for is_mounted
 # The NFS grace period takes 90 s of this timeout.
-require "the client writes again" wait_for 180 lab_client_writes
+require "the client writes again" wait_for lab_client_writes

@@ -16,7 +16,7 @@ END
 }
 lock_at_start server01 0 && lock_at_start server02 30 || lab_broken "can't change the unit"
 lab_guard "${LAB_SLOW_GUEST[@]}" fence=hook
-require "the client writes" wait_for 30 lab_client_writes
+require "the client writes" wait_for lab_client_writes
 
 lab_power_off server01
 was_stopped() { lab_on server02 journalctl --quiet --unit records | grep -E 'Stopp(ing|ed)'; }
@@ -25,5 +25,5 @@ start_has_ended() { lab_served_by server02 || has_given_up; }
 require "server02 starts the service" wait_for 300 start_has_ended
 require "Baton lets the start wait for the file server" not has_given_up
 check "the service was never stopped" not was_stopped
-check "server02 is active" wait_for 30 lab_is_active server02
-check "the client writes" wait_for 30 lab_client_writes
+check "server02 is active" wait_for lab_is_active server02
+check "the client writes" wait_for lab_client_writes

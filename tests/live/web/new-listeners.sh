@@ -22,20 +22,20 @@ require "HAProxy is guarded" new "${proxy[@]}"
 check "... without automatic failback" has_said 'name="failback"'
 check "... and a ready standby" has_said 'shop is ready for a failover'
 check "... under the site's name" has_said 'listen="floating" page="http://shop.test/"'
-check "all is well" wait_for 30 is_ok
+check "all is well" wait_for is_ok
 
 on server01 'systemctl kill -s STOP haproxy'
-check "a hung HAProxy is restarted" wait_for 60 is_served_by server01
-wait_for 60 is_ok
+check "a hung HAProxy is restarted" wait_for is_served_by server01
+wait_for is_ok
 pid=$(on server01 'systemctl show -p MainPID haproxy')
 on server01 "ip address del $LAB_FLOATING/24 dev $(lab_card server01)"
-check "a lost address is restored" wait_for 30 is_served_by server01
+check "a lost address is restored" wait_for is_served_by server01
 check "... and HAProxy is left alone" on server01 "systemctl show -p MainPID haproxy | grep -x $pid"
-wait_for 60 is_ok
+wait_for is_ok
 lab_power_off server01
-check "the standby takes over" wait_for 60 is_served_by server02
+check "the standby takes over" wait_for is_served_by server02
 lab_boot server01
-wait_for 60 lab_status '.nodes[0].state == "Standby"'
+wait_for lab_status '.nodes[0].state == "Standby"'
 require "the group is removed" lab_baton remove shop --yes
 on_both 'systemctl --quiet disable --now haproxy'
 
@@ -49,6 +49,6 @@ done
 on server01 'systemctl start nginx'
 require "nginx on another address of its server is guarded" new --unit nginx --address none --same-files none --no-observe
 check "... by a probe on that server" has_said 'port="8123" listen="local" expect="HTTP/"/>'
-check "... which passes" wait_for 30 lab_status '.nodes[0].probes[] | select(.name == "service") | .status == "ok"'
+check "... which passes" wait_for lab_status '.nodes[0].probes[] | select(.name == "service") | .status == "ok"'
 on server01 'pkill -STOP -P "$(cat /run/nginx.pid)"'
-check "hung workers are noticed" wait_for 60 eval 'lab_log | grep "intranet.*service failed"'
+check "hung workers are noticed" wait_for eval 'lab_log | grep "intranet.*service failed"'

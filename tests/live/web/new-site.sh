@@ -63,8 +63,8 @@ check "a second run changes nothing" new "${guard[@]}"
 pid=$(on server01 'cat /run/nginx.pid')
 shop() { get --resolve "shop.test:443:$LAB_FLOATING" https://shop.test/; }
 serve "server { $TLS server_name shop.test; $APP } server { if (\$host = shop.test) { $TO_HTTPS } return 404; }"
-check "a 404 on / warns" wait_for 20 has_problem 'no longer fits the site, and may miss its failure: HTTP status 404'
-check "... for longer than a 503 is tolerated" wait_for 60 \
+check "a 404 on / warns" wait_for has_problem 'no longer fits the site, and may miss its failure: HTTP status 404'
+check "... for longer than a 503 is tolerated" wait_for \
     lab_status '.nodes[0].probes[] | select(.name == "web_page") | .misfit and .run > 22'
 check "... and nginx is left alone" on server01 "kill -0 $pid"
 check "a move succeeds" lab_baton failover --wait
@@ -72,22 +72,22 @@ check "... and so does the move back" lab_baton failback --wait
 check "no mail speaks of an outage" not grep -E '^Subject:.*(DOWN|resolved)' -r "$MAILBOX"
 
 serve "server { $TLS $APP } server { return 301 https://shop.test/; }"
-check "a redirect to an unknown name warns" wait_for 20 has_problem 'only redirects to https://shop.test/'
+check "a redirect to an unknown name warns" wait_for has_problem 'only redirects to https://shop.test/'
 serve "server { $TO_HTTPS }"
-check "so does one to a port that is served elsewhere" wait_for 20 has_problem 'refused from https://'
+check "so does one to a port that is served elsewhere" wait_for has_problem 'refused from https://'
 serve "server { $TLS location = / { return 302 /login/; } $APP } server { $TO_HTTPS }"
-check "a redirect within the site fits" wait_for 60 is_ok
+check "a redirect within the site fits" wait_for is_ok
 
 set_page() { on server03 "sed -i 's,page=\"[^\"]*\",page=\"$1\",' /etc/baton/baton.xml" && lab_baton reload; }
 require "the user names a page" set_page /health
-check "the status says that it gets only a redirect" wait_for 20 lab_headline_has 'runs on.*gets only a redirect'
+check "the status says that it gets only a redirect" wait_for lab_headline_has 'runs on.*gets only a redirect'
 require "the page / is back" set_page /
-check "... and fits" wait_for 30 lab_status '.nodes[0].probes[] | select(.name == "web_page") | .detail | test("200 from https")'
+check "... and fits" wait_for lab_status '.nodes[0].probes[] | select(.name == "web_page") | .detail | test("200 from https")'
 
 on server01 'systemctl kill -s STOP app'
-check "a hang behind the redirects is noticed" wait_for 45 has_problem 'connected, but no complete answer'
+check "a hang behind the redirects is noticed" wait_for has_problem 'connected, but no complete answer'
 on server01 'systemctl kill -s CONT app'
-check "the site is served again" wait_for 90 shop
-wait_for 60 lab_status '.move == null and any(.nodes[]; .state == "Active")'
+check "the site is served again" wait_for shop
+wait_for lab_status '.move == null and any(.nodes[]; .state == "Active")'
 check "the group is removed" lab_baton remove shop --yes
 check "... with its unedited policy" on server03 'test ! -e /etc/baton/shop-2.lua && test -e /etc/baton/shop.lua'

@@ -54,5 +54,5 @@ on server01 'systemctl restart nginx'
 preflight
 check "equal files don't help if their address stays behind" not lab_baton drill --wait
 check "... and the drill says why" output_has 'fd77::100'
-check "... and the service returns" wait_for 60 lab_status '.active_node == "server01" and .move == null'
+check "... and the service returns" wait_for lab_status '.active_node == "server01" and .move == null'
 check "... and the standby is not ready" not lab_headline_has 'is ready'

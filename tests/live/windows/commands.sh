@@ -14,12 +14,12 @@ stop='if ($runs) { Stop-Process (Get-Content $file) }; Remove-Item $file -ErrorA
 runs_on() { [ -s "$work/$1.pid" ] && [ -e "/proc/$(cat "$work/$1.pid")/cwd" ]; }
 
 start_batond
-require "the group starts" wait_for 90 is_guarded server01
+require "the group starts" wait_for is_guarded server01
 stop_batond
 ok "the sessions end" no_shell_is_left
 ok "the daemon stays" runs_on SERVER01
 start_batond
-require "it is adopted" wait_for 90 is_guarded server01
+require "it is adopted" wait_for is_guarded server01
 ok "a failover" run_baton failover mail --wait
 ok "the old daemon has ended" not runs_on SERVER01
 ok "the new one runs" runs_on SERVER02

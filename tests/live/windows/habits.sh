@@ -11,7 +11,7 @@ hosts_start && hosts_as_documented && change 'lab.open_ports()' || exit 1
 guard() {
     hosts_configure
     start_batond
-    require "the pair is guarded" wait_for 180 is_guarded server01
+    require "the pair is guarded" wait_for is_guarded server01
     release_part
 }
 somebody_serves() { is 'return lab.running() ~= ""' true; }
@@ -23,7 +23,7 @@ stop_pending() {
     change 'lab.server01.faults = { ["stop-service"] = "hung", hung_service = true }'
     require "a service that hangs in StopPending is killed" wait_for 360 has_changed "process of MailService killed"
     change 'lab.server01.faults = {}'
-    ok "and a server serves again" wait_for 120 somebody_serves
+    ok "and a server serves again" wait_for somebody_serves
 }
 
 # The application pool needs 90 s to stop here, as in every part.
@@ -35,7 +35,7 @@ ports_open_late() {
     ok "the service was started only once" has_started_once
     ok "the pool was not awaited" is 'return lab.server01.pools.SmarterMail' Stopping
     change 'lab.delays.ports_open = 5'
-    ok "server01 is a standby while its pool stops" wait_for 60 is_guarded server02
+    ok "server01 is a standby while its pool stops" wait_for is_guarded server02
     ok "and can take the service back" run_baton failback mail --wait
 }
 
@@ -43,12 +43,12 @@ host_name() {
     local scripts
     change 'for _, host in pairs(lab.hosts) do host.bindings = { "127.0.0.100:80:mail.example.org" } end'
     guard
-    ok "batond sees the probe fail" wait_for 60 has_event 'text="web unknown → fail'
+    ok "batond sees the probe fail" wait_for has_event 'text="web unknown → fail'
     scripts=$(lua 'return lab.server01.scripts')
-    ok "batond keeps probing for many rounds" wait_for 180 is "return lab.server01.scripts > $scripts + 20" true
+    ok "batond keeps probing for many rounds" wait_for is "return lab.server01.scripts > $scripts + 20" true
     ok "batond leaves the healthy server alone" changes_are ""
     # batond runs the same checks after its start. Two runs at once can need more CPU time than the timeouts allow.
-    ok "batond reports the binding" wait_for 120 has_event 'event=unready .*matches none of the site.s bindings'
+    ok "batond reports the binding" wait_for has_event 'event=unready .*matches none of the site.s bindings'
     while_no_part_begins preflight
     ok "preflight runs the web probe" found fail probes server01 "web: HTTP status 404"
     ok "preflight names the setting web_host" found fail iis server01 '<set name="web_host" value="mail.example.org"/>'
@@ -61,11 +61,11 @@ recovery_action() {
     change 'for _, host in pairs(lab.hosts) do host.services.MailService.recovery_s = 60 end'
     guard
     change 'lab.crash(lab.server01, "MailService")'
-    require "a crashed service is restarted" wait_for 150 has_event 'restart.* done'
-    require "and guarded" wait_for 60 is_guarded server01
+    require "a crashed service is restarted" wait_for has_event 'restart.* done'
+    require "and guarded" wait_for is_guarded server01
     change 'lab.crash(lab.server01, "MailService")'
-    ok "after the second crash server02 serves" wait_for 120 serves server02
-    ok "the time of the recovery action passes" wait_for 90 is 'return lab.server01.services.MailService.restart_at' nil
+    ok "after the second crash server02 serves" wait_for serves server02
+    ok "the time of the recovery action passes" wait_for is 'return lab.server01.services.MailService.restart_at' nil
     ok "Windows has not restarted the service on server01" is 'return lab.server01.services.MailService.status' Stopped
 }
 
@@ -73,8 +73,8 @@ reboot() {
     guard
     change 'lab.power_off(lab.server01) lab.power_on(lab.server01)'
     require "the active server reboots" wait_for 200 is 'return lab.server01.faults.down' nil
-    ok "a server serves soon afterwards" wait_for 60 somebody_serves
-    ok "and stays active" wait_for 90 is_guarded "$(lua 'return lab.running()')"
+    ok "a server serves afterwards" wait_for somebody_serves
+    ok "and stays active" wait_for is_guarded "$(lua 'return lab.running()')"
     ok "the service was started only once" has_started_once
 }
 
@@ -89,9 +89,9 @@ slow_stop() {
 dead_peer() {
     guard
     change 'lab.delays.rpc_timeout = 3600 lab.power_off(lab.server01)'
-    require "a dead server blocks the failover" wait_for 180 status_is '.blocked | tostring | test("unconfirmed")'
+    require "a dead server blocks the failover" wait_for status_is '.blocked | tostring | test("unconfirmed")'
     run_baton confirm-stopped mail server01 --reason test >/dev/null
-    ok "no NLB cmdlet on server02 waits for the dead server" wait_for 120 serves server02
+    ok "no NLB cmdlet on server02 waits for the dead server" wait_for serves server02
     while_no_part_begins preflight
     ok "no NLB cmdlet of preflight waits for the dead server" found ok nlb-rules server02
 }
@@ -100,19 +100,19 @@ dead_peer() {
 cold_powershell() {
     guard
     change 'lab.server02.delays.module, lab.server02.started = 4.5, 0 lab.kill_powershells(lab.server02)'
-    require "the loss is noticed" wait_for 60 not is 'return lab.server02.started' 0
+    require "the loss is noticed" wait_for not is 'return lab.server02.started' 0
     change 'lab.server01.services.MailService.exit_code = 1067 lab.crash(lab.server01, "MailService")'
-    ok "server02 takes over" wait_for 90 serves server02
+    ok "server02 takes over" wait_for serves server02
     ok "no PowerShell was killed while it loaded its modules" is 'return lab.server02.killed_while_loading' nil
 }
 
 web_mail() {
     guard
     change 'lab.server01.bindings = {}'
-    require "a failure of web mail is repaired" wait_for 60 has_changed "pool SmarterMail"
+    require "a failure of web mail is repaired" wait_for has_changed "pool SmarterMail"
     ok "the headline names the part" eval 'run_baton status | grep "DOWN on port"'
     change 'lab.server01.bindings = nil'
-    ok "web mail is back at once" wait_for 30 is_guarded server01
+    ok "web mail is back" timed 30 "web mail is back" wait_for is_guarded server01
     ok "nothing was stopped" changes_are "server01: pool SmarterMail recycled"
 }
 

@@ -18,14 +18,14 @@ has_logged_in() { # TEXT
 }
 
 start_batond
-require "batond guards the pair" wait_for 120 is_guarded server01
+require "batond guards the pair" wait_for is_guarded server01
 ok "server01 is reached in TLS" is_connected 127.0.0.2:5986
 ok "... alone" not is_connected 127.0.0.2:5985
-ok "... with encrypted messages" wait_for 120 has_logged_in "server01 by NTLM, encrypted, in TLS with an unverified certificate"
+ok "... with encrypted messages" wait_for has_logged_in "server01 by NTLM, encrypted, in TLS with an unverified certificate"
 ok "server02 is reached over HTTP" is_connected 127.0.0.3:5985
 
 nft 'add rule inet lab input ip daddr 127.0.0.2 tcp dport 5986 reject with tcp reset'
-ok "HTTP replaces a listener that has gone" wait_for 60 is_connected 127.0.0.2:5985
-ok "... and the pair is guarded again" wait_for 120 is_guarded server01
+ok "HTTP replaces a listener that has gone" wait_for is_connected 127.0.0.2:5985
+ok "... and the pair is guarded again" wait_for is_guarded server01
 ok "... without an interruption" not has_changed "server01: service MailService Stopped"
 finish

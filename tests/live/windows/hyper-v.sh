@@ -74,15 +74,15 @@ lua 'lab.one.state = "Running"' >/dev/null
 
 configure wrong
 start_batond
-require "batond adopts the service" wait_for 60 is_ready server01
-require "... and may switch both nodes on after a fence" wait_for 90 knows_boot
+require "batond adopts the service" wait_for is_ready server01
+require "... and may switch both nodes on after a fence" wait_for knows_boot
 require "preflight with batond finds a wrong password" preflight_reports failed "hv01: the account baton is refused"
 
 # ---- server01's VM is Saved; only the state Off proves a fence ------------------------------------
 
 fence_has_logged() { grep -F 'not proven off' "$work/batond.log" | grep -F -- "$1"; }
 is_blocked_by() { # TEXT
-    wait_for 60 fence_has_logged "$1" && wait_for 30 status_is '.blocked | tostring | test("unconfirmed")' && has_sequence ''
+    wait_for fence_has_logged "$1" && wait_for status_is '.blocked | tostring | test("unconfirmed")' && has_sequence ''
 }
 retry_with() { lua "$1" >/dev/null && run_baton resume mail >/dev/null; }
 
@@ -102,13 +102,13 @@ require "so does the old copy of a migration" is_blocked_by "is being migrated"
 retry_with 'lab.hv01.vms, lab.hv01.faults["remove-vmsavedstate"] = { lab.one }, "denied"'
 require "a saved state that can't be deleted blocks the failover" is_blocked_by "Access is denied"
 retry_with 'lab.hv01.faults = {}'
-require "the saved state is deleted, and server01 returns as the standby" wait_for 60 is_ready server02
+require "the saved state is deleted, and server01 returns as the standby" wait_for is_ready server02
 require "... after the fence" has_fenced_first "hv01: vm SERVER01" server02
 
 # ---- server02 runs on the other host, and is cut off ----------------------------------------------
 
 lua 'lab.log, lab.server02.faults.down = {}, true' >/dev/null
-require "server01 takes over, and server02 returns" wait_for 60 is_ready server01
+require "server01 takes over, and server02 returns" wait_for is_ready server01
 require "... after the fence" has_fenced_first "hv02: vm Bob's [2]*" server01
 require "preflight with batond" preflight_reports ok "the power is on"
 

@@ -91,7 +91,7 @@ on_hosts "${LAB_SERVERS[*]}" "local service = host.services.MailService
     end"
 hosts_configure
 start_batond
-require "the pair is guarded" wait_for 180 is_guarded server01
+require "the pair is guarded" wait_for is_guarded server01
 
 echo "to repeat: BATON_SEED=$SEED $0 $1"
 nemesis_rounds "$SEED" "${BATON_TEST_SECONDS:-300}"

@@ -8,10 +8,10 @@ hosts_configure settle=0.5
 start_batond
 warns_of() { status_is "any(.problems[]; .code == \"probe-warning\" and (.cause | test(\"probe $1 warns.*slow\")))"; }
 
-require "the running service is adopted" wait_for 90 is_guarded server01
+require "the running service is adopted" wait_for is_guarded server01
 change 'lab.server01.faults.flush_s = 12'
-ok "the status names the slow share" wait_for 120 warns_of share
-ok "... and the slow disk" wait_for 120 warns_of disk
+ok "the status names the slow share" wait_for warns_of share
+ok "... and the slow disk" wait_for warns_of disk
 ok "the service is not in doubt" status_is 'all(.problems[]; .severity != "critical" and .code != "unproven")'
 ok "nothing was touched" changes_are ""
 stop_batond

@@ -43,10 +43,10 @@ finish_setup() { # COMMAND
 
 cut_power() {
     start_batond
-    require "batond guards the pair" wait_for 120 is_guarded server01
-    require "the watcher is armed" wait_for 120 status_is 'any(.nodes[].probes[]; .name == "watcher" and (.detail | test("^armed")))'
+    require "batond guards the pair" wait_for is_guarded server01
+    require "the watcher is armed" wait_for status_is 'any(.nodes[].probes[]; .name == "watcher" and (.detail | test("^armed")))'
     change 'lab.power_off(lab.server01)'
-    require "the standby takes over" wait_for 180 serves server02
+    require "the standby takes over" wait_for serves server02
     ok "no mail is missing" no_mail_is_missing
 }
 

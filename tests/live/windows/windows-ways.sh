@@ -30,7 +30,7 @@ if [ "$part" = ssh ]; then
     mkdir -p /run/sshd
     /usr/sbin/sshd -D -e -f "$work/sshd_config" 2>"$work/sshd.log" 9>&- &
     others=$!
-    wait_for 10 grep -q listening "$work/sshd.log"
+    wait_for grep -q listening "$work/sshd.log"
 fi
 hosts_configure
 sed -i "s,<winrm [^>]*>,$login,g" "$work/baton.xml"
@@ -40,18 +40,18 @@ count() { lua "return lab.server01.$1 + lab.server02.$1"; }
 has_run() { [ "$(count scripts)" -ge "$1" ]; }
 # The servers are idle only after the first round of probes.
 all_answered() { [ "$(grep -cE 'text="(disk|share|clock) unknown → ok' "$work/batond.log")" -ge 6 ]; }
-require "the running service is adopted" wait_for 90 is_guarded server01
-require "each server has passed its disk, share and clock probes" wait_for 90 all_answered
+require "the running service is adopted" wait_for is_guarded server01
+require "each server has passed its disk, share and clock probes" wait_for all_answered
 release_part
 before=$(count started)
-ok "idle servers are probed" wait_for 60 has_run $(($(count scripts) + 12))
+ok "idle servers are probed" wait_for has_run $(($(count scripts) + 12))
 ok "idle servers start a PowerShell only for readiness checks" [ $(($(count started) - before)) -le 2 ]
 ok "a failover" run_baton failover mail --wait
 ok "server02 serves" serves server02
-ok "server01 is a standby" wait_for 60 is_guarded server02
+ok "server01 is a standby" wait_for is_guarded server02
 ok "a failback" run_baton failback mail --wait
 ok "server01 serves" serves server01
-ok "server02 is a standby" wait_for 60 is_guarded server01
+ok "server02 is a standby" wait_for is_guarded server01
 ok "a drill" run_baton drill mail --wait
 ok "preflight passes" baton preflight --config "$work/baton.xml"
 cp "$work/said" "$work/last"
