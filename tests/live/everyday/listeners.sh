@@ -47,7 +47,7 @@ check "that listener was left alone" listens server02
 on server02 'systemctl stop "stray.*"'
 require "the block ends with the listener" settles_on server01
 
-LAB_BATON_SECONDS=20 require "a leftover child does not delay a stop" lab_ask lab_baton stop --reason repair
+require "a service with a leftover child stops" lab_ask timed 20 "a stop with a leftover child" lab_baton stop --reason repair
 lab_event asked # The listeners that come and go from here on are not the service.
 listen server01 "--working-directory=$LAB_SHARE $SERVER"
 check "a repair in a stopped group is seen" wait_for lab_status '.nodes[0].listener != null'

@@ -34,5 +34,5 @@ lab_ask on server01 "systemctl stop $unit; $by_hand start" &>/dev/null
 lab_baton resume >/dev/null
 check "on the owner, an instance outside its unit gets a warning" wait_for lab_headline_has 'runs on server01.*outside its unit'
 check "it is left running" has_not_intervened
-LAB_BATON_SECONDS=40 require "it moves, although a client is connected" lab_ask lab_baton failover --wait
+require "it moves, although a client is connected" lab_ask timed 40 "PostgreSQL moves with a client" lab_baton failover --wait
 check "server02 can write to the data" settles_on server02

@@ -139,7 +139,8 @@ lab_reboot server05
 check "a changed host key is named" messages_expect "host key of server05 has changed.*baton replace server05.*can't take over"
 require "the new installation is accepted" with_login replace server05
 check "the risk ends" messages_expect 'resolved.*server04 and server05 are ready'
-check "clients noticed none of this" test "$(lab_outage "$began")" -lt 2000
+check "clients noticed none of this" lab_untouched_since "$began"
+report_time "$(lab_outage "$began")" 2000 "the longest gap while the configuration changes"
 count "a standby is reinstalled"
 require "the active server is removed" baton remove server01 --yes
 check "nothing is left there" is_clean server01
@@ -185,5 +186,6 @@ rm "$LAB_DIR/server03/runs-batond"
 [ "$from" = tree ] || check "nothing is left on the controller" on server03 '! ls -d /etc/baton /var/lib/baton* 2>/dev/null | grep .'
 commands=$((commands + 1))
 check "nothing is left on the servers" lab_parallel "server04 server05" is_clean
-check "the service never noticed" eval 'lab_await_write && [ "$(lab_outage "$began")" -lt 2000 ]'
+check "the service never noticed" lab_untouched_since "$began"
+report_time "$(lab_outage "$began")" 2000 "the longest gap while Baton is removed"
 count "uninstall"
