@@ -186,6 +186,6 @@ rm "$LAB_DIR/server03/runs-batond"
 [ "$from" = tree ] || check "nothing is left on the controller" on server03 '! ls -d /etc/baton /var/lib/baton* 2>/dev/null | grep .'
 commands=$((commands + 1))
 check "nothing is left on the servers" lab_parallel "server04 server05" is_clean
-check "the service never noticed" lab_untouched_since "$began"
+check "the service never noticed" lab_untouched_since "$began" "$LAB_NET.101"
 report_time "$(lab_outage "$began")" 2000 "the longest gap while Baton is removed"
 count "uninstall"

@@ -30,7 +30,7 @@ lab_on server01 sh -ec "drbdadm primary books; mount /dev/drbd0 /srv/books
     umount /srv/books; drbdadm secondary books" >/dev/null 2>&1 || lab_broken "can't create the table"
 lab_start_client
 
-copy_is() { lab_on "$1" drbdadm dstate books | grep "^$2"; }
+copy_is() { lab_on "$1" drbdadm dstate books | tee /dev/stderr | grep -q "^$2"; }
 is_mirrored() { wait_for 240 lab_all_well "$1" && wait_for copy_is "$1" UpToDate/UpToDate; }
 finds() { lab_preflight | grep "^drbd-books server02 fail.*$1"; }
 change() { lab_on "$1" sh -c "sed -i '$2' /etc/drbd.d/books.res && drbdadm adjust books && sync"; }
@@ -93,7 +93,8 @@ crash_disconnected server02
 lab_stop_batond KILL 2>/dev/null
 lab_reconnect
 check "an isolated secondary still reports its copy as UpToDate" copy_is server02 UpToDate
-check "the rescue does not promote that copy" lab_on server02 sh -c "baton-node rescue $LAB_GROUP 2>&1 | grep 'may be stale'"
+check "the rescue does not promote that copy" promise not lab_on server02 baton-node rescue "$LAB_GROUP"
+check "... because it may be stale" output_has 'may be stale'
 require "batond starts again" lab_start_batond
 is_not_promoted
 lab_boot server01
