@@ -84,7 +84,7 @@ check_repair() {
     local began
     check "the hang of $TITLE is repaired" wait_for list_repairs || return
     began=$(list_repairs | tail -n 1 | cut -d . -f 1)
-    check "... after $((began - HUNG_AT[$NAME])) s" test $((began - HUNG_AT[$NAME])) -le $REPAIR_S
+    report_time $(((began - HUNG_AT[$NAME]) * 1000)) $((REPAIR_S * 1000)) "$TITLE: the repair of a hang begins"
     check "... and it serves clients again" wait_for has_event open "$began"
 }
 
