@@ -41,7 +41,7 @@ struct slot_sessions {
     bool has_failure; /* `failure` waits for the task's result */
     struct controller_observation failure;
     char error[GROUP_TEXT_MAX / 2]; /* its detail */
-    bool is_full;                   /* by the last answer, and no probe has passed since */
+    bool are_served;                /* by the last answer, and no probe has passed since */
     int64_t full_ms;                /* when the service was last found full */
     char detail[GROUP_TEXT_MAX / 2];
 };

@@ -7,6 +7,7 @@
 #define ASK_MS        25000
 #define EARLY_MS      1000  /* a probe that has waited this long gets the question in advance */
 #define AGAIN_MS      5000  /* between two such questions */
+#define SLOW_MS       15000 /* a probe that is answered sooner has met a service that is only slow */
 #define FULL_MS       30000 /* a probe that finds room for a moment does not end the state */
 #define HAS_NO_ROOM   1     /* the task's value; as in sessions.lua */
 #define ERROR_REPLY   400
@@ -103,7 +104,7 @@ bool sessions_review(struct schedule_slot *slot, struct controller_observation *
 
     if (!is_unanswered(slot, seen) || !can_ask(slot) || !needs_question(slot, seen)) {
         sessions_cancel(slot);
-        sessions->is_full = false;
+        sessions->are_served = false;
         if (seen->outcome == GROUP_OK && get_health(slot)->full && !seen->warning &&
             now_ms < sessions->full_ms + FULL_MS) {
             seen->full = true;
@@ -120,6 +121,15 @@ bool sessions_review(struct schedule_slot *slot, struct controller_observation *
     return !sessions->has_failure;
 }
 
+/* Returns true if the slot's probe that is still waiting may soon get a slow service's answer. */
+static bool may_be_slow(const struct schedule_slot *slot)
+{
+    const struct controller *c = slot->controller;
+
+    return world_now_ms(c->world) - slot->began_ms < SLOW_MS &&
+           group_find_full_probe(c->group, slot->node) < 0;
+}
+
 bool sessions_end(
     struct schedule_slot *slot, const struct policy_result *result,
     struct controller_observation *seen)
@@ -132,9 +142,9 @@ bool sessions_end(
 
     sessions->task = NULL;
     sessions->has_failure = false;
-    sessions->is_full =
+    sessions->are_served =
         result->outcome == GROUP_OK && (!may_have_room || result->value == HAS_NO_ROOM);
-    if (!sessions->is_full) {
+    if (!sessions->are_served || (!has_failure && may_be_slow(slot))) {
         *seen = sessions->failure;
         return has_failure;
     }

@@ -60,7 +60,7 @@ int64_t service_probe_pending_ms(const struct controller *c, int node, int probe
                      ? 0
                      : health->run * policy_definition(c->policy)->probe[probe].every_ms;
 
-    if (c->n_slots > 0 && !schedule_get_slot(c, node, probe)->sessions.is_full) {
+    if (c->n_slots > 0 && !schedule_get_slot(c, node, probe)->sessions.are_served) {
         const struct schedule_slot *slot = schedule_get_slot(c, node, probe);
 
         if (slot->witness != NULL && witness_is_regular(slot)) {

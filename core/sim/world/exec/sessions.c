@@ -1,6 +1,6 @@
 /* The clients' open sessions. They follow the floating address, and the service has room for
  * SESSIONS_MAX of them. A full web server closes further connections; any other service leaves them
- * in the kernel's queue. */
+ * in the kernel's queue. So does a slow service, for a while. */
 #include "base/memory.h"
 #include "sim/world/internal.h"
 
@@ -68,6 +68,16 @@ enum event_end sessions_connect(const struct sim *sim, int node, int port)
     return port == HTTP_PORT ? END_CLOSED : END_NO_RESPONSE;
 }
 
+static bool has_slow_service(const struct sim_node *node)
+{
+    for (int i = 0; i < node->n_resources; i++) {
+        if (node->resource[i].slow) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void sessions_build_output(struct sim *sim, struct event *event)
 {
     const struct sim_sessions *sessions = &sim->sessions;
@@ -75,6 +85,7 @@ void sessions_build_output(struct sim *sim, struct event *event)
     int64_t answered_ms = is_stalled ? sessions->stalled_ms : sim->now_ms;
     int count = sessions->are_too_many ? SESSIONS_MAX : SESSIONS_FEW;
     int waiting = is_stalled && !sessions->are_idle ? count : 0;
+    bool has_queue = sessions->are_too_many || has_slow_service(&sim->node[event->node]);
     char text[128];
 
     if (sessions->are_idle) {
@@ -86,7 +97,7 @@ void sessions_build_output(struct sim *sim, struct event *event)
     snprintf(
         text, sizeof text,
         "open=%d queued=%d spoke=%lld answered=%lld served=%d waiting=%d waited=%lld\n",
-        are_open_on(sim, event->node) ? count : 0, sessions->are_too_many, age, age,
-        is_stalled ? 0 : count, waiting, waiting > 0 ? age : 0);
+        are_open_on(sim, event->node) ? count : 0, has_queue, age, age, is_stalled ? 0 : count,
+        waiting, waiting > 0 ? age : 0);
     memory_replace_string(&event->payload->out, text);
 }
