@@ -351,7 +351,8 @@ struct sim_sessions { /* see sessions.c */
     bool are_open; /* on `node`, since `opened_ms` */
     int node;
     int64_t opened_ms;
-    int64_t stalled_ms; /* since when they get no answer; 0: they do */
+    int64_t stalled_ms;      /* since when they get no answer; 0: they do */
+    int64_t queued_until_ms; /* a slow service leaves a connection in the queue */
 };
 
 enum sim_share {

@@ -180,6 +180,7 @@ static void start_port_probe(
         }
         if (slow) { /* the service has accepted the connection, so the longer timeout applies */
             delay_ms += SIM_SLOW_SERVICE_MS;
+            sessions_queue_slowly(sim);
             event->deadline_ms = event->began_ms + response_timeout_ms > event->deadline_ms
                                      ? event->began_ms + response_timeout_ms
                                      : event->deadline_ms;

@@ -7,7 +7,6 @@
 #define ASK_MS        25000
 #define EARLY_MS      1000  /* a probe that has waited this long gets the question in advance */
 #define AGAIN_MS      5000  /* between two such questions */
-#define SLOW_MS       15000 /* a probe that is answered sooner has met a service that is only slow */
 #define FULL_MS       30000 /* a probe that finds room for a moment does not end the state */
 #define HAS_NO_ROOM   1     /* the task's value; as in sessions.lua */
 #define ERROR_REPLY   400
@@ -121,13 +120,15 @@ bool sessions_review(struct schedule_slot *slot, struct controller_observation *
     return !sessions->has_failure;
 }
 
-/* Returns true if the slot's probe that is still waiting may soon get a slow service's answer. */
-static bool may_be_slow(const struct schedule_slot *slot)
+static bool was_just_full(const struct controller *c, int node)
 {
-    const struct controller *c = slot->controller;
-
-    return world_now_ms(c->world) - slot->began_ms < SLOW_MS &&
-           group_find_full_probe(c->group, slot->node) < 0;
+    for (int i = 0; i < c->group->rules.n_probes; i++) {
+        if (c->group->node[node].health.probe[i].full &&
+            world_now_ms(c->world) < schedule_get_slot(c, node, i)->sessions.full_ms + FULL_MS) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool sessions_end(
@@ -139,16 +140,20 @@ bool sessions_end(
     bool has_failure = sessions->has_failure;
     /* A request that the service has accepted may be waiting for a backend, or just be slow. */
     bool may_have_room = !has_failure || (is_page(slot) && has_timed_out(slot, &sessions->failure));
+    bool is_overdue = has_failure || world_now_ms(c->world) - slot->began_ms >= SERVICE_OVERDUE_MS;
 
     sessions->task = NULL;
     sessions->has_failure = false;
     sessions->are_served =
         result->outcome == GROUP_OK && (!may_have_room || result->value == HAS_NO_ROOM);
-    if (!sessions->are_served || (!has_failure && may_be_slow(slot))) {
+    /* On a busy server, connections wait in the queue although the service has room. */
+    if (!sessions->are_served || !(is_overdue || was_just_full(c, slot->node))) {
         *seen = sessions->failure;
         return has_failure;
     }
-    sessions->full_ms = world_now_ms(c->world);
+    if (is_overdue) {
+        sessions->full_ms = world_now_ms(c->world);
+    }
     text_copy(sessions->detail, sizeof sessions->detail, result->detail);
     *seen = (struct controller_observation){.node = slot->node,
                                             .probe = slot->probe,

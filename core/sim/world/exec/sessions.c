@@ -12,6 +12,7 @@
     2000 /* until the clients have filled a service that has just begun to work                    \
           */
 #define KEEP_ALIVE_MS 120000 /* between two answers in an idle session, as in Dovecot's IDLE */
+#define SLOW_QUEUE_MS 4000   /* until a slow service accepts a connection */
 #define HTTP_PORT     80
 
 void sessions_apply_fault(struct sim *sim, enum sim_fault_kind kind)
@@ -68,14 +69,11 @@ enum event_end sessions_connect(const struct sim *sim, int node, int port)
     return port == HTTP_PORT ? END_CLOSED : END_NO_RESPONSE;
 }
 
-static bool has_slow_service(const struct sim_node *node)
+void sessions_queue_slowly(struct sim *sim)
 {
-    for (int i = 0; i < node->n_resources; i++) {
-        if (node->resource[i].slow) {
-            return true;
-        }
+    if (sim->sessions.are_open && sim->now_ms >= sim->sessions.queued_until_ms + SLOW_QUEUE_MS) {
+        sim->sessions.queued_until_ms = sim->now_ms + SLOW_QUEUE_MS;
     }
-    return false;
 }
 
 void sessions_build_output(struct sim *sim, struct event *event)
@@ -85,7 +83,7 @@ void sessions_build_output(struct sim *sim, struct event *event)
     int64_t answered_ms = is_stalled ? sessions->stalled_ms : sim->now_ms;
     int count = sessions->are_too_many ? SESSIONS_MAX : SESSIONS_FEW;
     int waiting = is_stalled && !sessions->are_idle ? count : 0;
-    bool has_queue = sessions->are_too_many || has_slow_service(&sim->node[event->node]);
+    bool has_queue = sessions->are_too_many || sim->now_ms < sessions->queued_until_ms;
     char text[128];
 
     if (sessions->are_idle) {
