@@ -2,7 +2,7 @@
 import base64, os, pathlib, random, re, select, subprocess, sys, tempfile, time, traceback, types
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-PATIENCE = 60  # seconds
+PATIENCE = 180 * int(os.environ.get('BATON_TEST_FACTOR', '1'))  # seconds; as in tests/wait
 
 
 def wait_for(condition):

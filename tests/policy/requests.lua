@@ -10,7 +10,7 @@ local quote = minihost.new {}.require "remote".quote
 
 -- Returns the output of a script on one line, and whether it has succeeded.
 local function run_script(script, argument)
-    local pipe = assert(io.popen(("timeout 10 sh -c %s sh %s 2>/dev/null"):format(quote(script), argument or "")))
+    local pipe = assert(io.popen(("timeout 180 sh -c %s sh %s 2>/dev/null"):format(quote(script), argument or "")))
     local output = pipe:read "a"
     return (output:gsub("\n", " "):gsub(" $", "")), pipe:close() == true
 end

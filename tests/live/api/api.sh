@@ -31,7 +31,7 @@ sed -i "s,<hooks ,<api address=\"127.0.0.1\" port=\"$port\" client-ca=\"$work/ca
     "$work/baton.xml"
 start_daemon batond.log
 wait_for owner_is server01 || fail "server01 is not adopted"
-BATON_SOCKET=$work/control.sock timeout -k 5 240 node "$here/../api/ask.mjs" "$port" "$work" \
+BATON_SOCKET=$work/control.sock timeout -k 5 $((3 * WAIT_LIMIT_S)) node "$here/../api/ask.mjs" "$port" "$work" \
     "$build/tools/baton/baton"
 rc=$?
 gone && fail "batond has ended"

@@ -68,7 +68,7 @@ function callApi(path, { token = operator, body, method = body === undefined ? "
 const act = (what, body, more) => callApi(`/v1/groups/files/${what}`, { body: { reason: "a try", ...body }, ...more });
 // Waits until the nodes are in these states. After a resume, both nodes are checked again first.
 async function waitUntilSteady(states = "Active,Standby") {
-    for (let tries = 0; tries < 400; tries++) {
+    for (const end = Date.now() + Number(process.env.WAIT_LIMIT_S) * 1000; Date.now() < end;) {
         const { nodes, move } = await group();
         if (!move && nodes.map(node => node.state).sort().join() === states) return;
         await new Promise(resolve => setTimeout(resolve, 50));

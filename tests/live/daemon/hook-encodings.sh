@@ -33,7 +33,7 @@ run_program() { BATON_SETTINGS="program = $hook" "$root/hooks/lib/run-program"; 
 
 run_on_node() { # LINE
     local again=again code
-    for _ in {1..100}; do
+    for _ in $(seq $((10 * WAIT_LIMIT_S))); do
         BATON_RUNTIME=$work sh -c "$(cat "$root"/lua/scripts/{linux/limit,node_hook/run}.sh)" sh files gain "$1" $again
         code=$? again=once
         [ $code = 4 ] || return $code

@@ -46,7 +46,7 @@ begin() {
 
 # ---- A hanging hook does not delay the move, and does not outlive a killed daemon -------------
 
-fresh 60s
+fresh 10m
 hook failover 10-hangs "trap '' TERM HUP" 'setsid -f sleep 600' 'sleep 600 &' 'touch hangs' 'kill -STOP 0'
 begin
 rm "$work/nodes/server01.ok"

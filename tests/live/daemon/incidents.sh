@@ -86,7 +86,8 @@ wait_for gone || fail "batond does not end"
 jq '.queues = {}' "$work/state/messages.json" >"$work/messages.json"
 mv "$work/messages.json" "$work/state/"
 start_daemon fourth.log
-wait_for has_undelivered || fail "a restart has ended the problem of undelivered mail"
+wait_for run_baton history || fail "batond does not answer"
+has_undelivered || fail "a restart has ended the problem of undelivered mail"
 
 run_baton history | tee "$work/screen"
 run_baton history files 7

@@ -26,7 +26,7 @@ deliver_request() { # EXPECTED_STATUS
     lab_on server02 rm /run/delay/on
     require "server02 answers the request" wait_for lab_on server02 grep ' end ' /run/delay/response
     check "... and refuses it as $1" lab_on server02 grep " end $1 " /run/delay/response
-    check "server02 never had the address" not grep "server02 $LAB_FLOATING up" "$LAB_DIR/evidence/presence"
+    check "server02 never had the address" promise not grep "server02 $LAB_FLOATING up" "$LAB_DIR/evidence/presence"
 }
 
 hold_request

@@ -245,7 +245,7 @@ nemesis_end_round() { # DESCRIPTION
     fi
     lab_event share-fault-end && lab_event by-hand-end server01 && lab_event by-hand-end server02
     require "no mail is lost or bounced ($what)" promise lab_nothing_lost
-    check "no mail is refused for good, and no mailbox shrinks ($what)" judge_anew mail
+    check "no mail is refused for good, and no mailbox shrinks ($what)" promise judge_anew mail
     check "no two servers serve ($what)" promise judge_anew two
     check "each headline is true ($what)" judge_anew headlines
 }

@@ -15,7 +15,7 @@ messages_listen
 
 as_user() { # USER ADDRESS PYTHON
     lab_on client /usr/bin/python3 -c "import imaplib, re, smtplib
-imap = imaplib.IMAP4('$2', timeout=20)
+imap = imaplib.IMAP4('$2', timeout=$WAIT_LIMIT_S)
 imap.login('$1', 'secret')
 $3"
 }
@@ -23,7 +23,7 @@ $3"
 # send_mails ADDRESS WORD: anna and ben each get a mail with the subject WORD-for-USER.
 send_mails() {
     as_user anna "$1" "for user in 'anna', 'ben':
-    smtplib.SMTP('$1', timeout=20).sendmail('post@baton.test', user + '@baton.test', 'Subject: $2-for-' + user)"
+    smtplib.SMTP('$1', timeout=$WAIT_LIMIT_S).sendmail('post@baton.test', user + '@baton.test', 'Subject: $2-for-' + user)"
 }
 
 # has_mails USER FOLDER WORD…: of those mails, the folder at the floating address has exactly these.

@@ -277,14 +277,14 @@ all_is_well() {
     local root id
     host=server01
     { runs server01 && ! runs server02; } || host=server02
-    serves $host || fail "after $verb nobody serves"
     promise eval '! { runs server01 && runs server02; }' || fail "after $verb both serve"
+    serves $host || fail "after $verb nobody serves"
     lab_on $host systemctl stop smartermail
     root=$(diary | awk '$1 == "began" { root = $3 } END { print root }')
     accepted >"$LAB_DIR/accepted"
     there $host "$root" >"$LAB_DIR/there" 2>&1
     if ! diff "$LAB_DIR/accepted" "$LAB_DIR/there" >"$LAB_DIR/wrong"; then
-        echo "---- < accepted, > there in $root"
+        echo "BROKEN PROMISE: < accepted, > there in $root"
         head -n 20 "$LAB_DIR/wrong"
         for id in $(awk '/^[<>]/ && !seen[$2]++ { print $2 }' "$LAB_DIR/wrong" | head -n 5); do
             diary | grep "$id "

@@ -20,7 +20,7 @@ for folder_stays in true false; do
     ok "the old server goes on serving" serves server01
     change 'lab.server01.services.MailService.last_words = nil lab.plug(lab.server01)'
     ok "with the disk attached again, migrate runs up to the licence prompt" ends 1 migrate --yes
-    ok "the share has all mail" is "$SAME_MAIL" 53
+    ok "the share has all mail" promise is "$SAME_MAIL" 53
 done
 
 fresh
@@ -33,13 +33,13 @@ ok "nothing is moved aside" is "$ASIDE" ""
 ok "the old server goes on serving" serves server01
 change 'remove(share, S .. "\\.baton-count")'
 ok "after .baton-count is removed, migrate runs up to the licence prompt" ends 1 migrate --yes
-ok "the share matches the source" is "$SAME_MAIL" 28
+ok "the share matches the source" promise is "$SAME_MAIL" 28
 
 # ---- init is used instead of migrate -------------------------------------------------------------------
 
 fresh
 ok "init succeeds on a server with mail" accept_prompts init
-ok "brings all mail" is "$SAME_MAIL" 53
+ok "brings all mail" promise is "$SAME_MAIL" 53
 ok "the paths are rewritten" is 'return at(S .. "\\Service\\domainlist.xml") == domainlist(S, "\\")' true
 ok "server01 serves" serves server01
 ok "the service never ran on both hosts" clean_hosts
@@ -109,7 +109,7 @@ ok "the error advises another run" printed "run the command again to copy it onc
 ok "server01 serves from the old disk" serves server01
 change 'lab.server01.faults = {}'
 ok "the next run continues" ends 1 migrate --yes
-ok "the share has the late mail, too" is "$SAME_MAIL" 54
+ok "the share has the late mail, too" promise is "$SAME_MAIL" 54
 
 # ---- Undo after weeks ---------------------------------------------------------------------------------------
 
@@ -134,7 +134,7 @@ ok "the old disk's previous files are kept in .baton-replaced" is \
 ok "nothing is left open, and the service never ran on both hosts" clean_hosts
 ok "migrate again" accept_prompts migrate
 ok "the old disk still has all changes" is 'return weeks()' true
-ok "the share has all mail" is "$SAME_MAIL" 77
+ok "the share has all mail" promise is "$SAME_MAIL" 77
 ok "each version of domainlist.xml has a backup" is 'return at(S .. "\\Service\\domainlist.xml.before-baton") == domainlist(M)
     and at(S .. "\\Service\\domainlist.xml.before-baton-2"):find("new.test", 1, true) ~= nil' true
 
@@ -158,7 +158,7 @@ change 'deep = "\\Domains\\a.test\\" .. ("Ärger & Söhne [1]"):rep(12) .. "\\" 
 ok "paths of more than 260 characters: migrate runs up to the downtime prompt" to_downtime
 change 'lab.fill(lab.server01, { [M .. deep .. "\\Count"] = "deeper", [M .. "\\Keys"] = "kk" })'
 ok "migrate runs up to the licence prompt" ends 1 migrate --yes
-ok "the share has all mail" is "$SAME_MAIL" 56
+ok "the share has all mail" promise is "$SAME_MAIL" 56
 ok "replaced files are kept in .baton-replaced" is "$ASIDE" "count deep, keys k"
 ok "--clean succeeds" ends 0 migrate --clean --yes
 ok "--clean removes the replaced files" is "$ASIDE" ""
@@ -167,7 +167,7 @@ fresh
 change 'share.ticks_kept = 20000000'
 ok "a share with 2 s timestamps: migrate runs up to the downtime prompt" to_downtime
 ok "migrate runs up to the licence prompt" ends 1 migrate --yes
-ok "the share has all mail" is "$SAME_MAIL" 53
+ok "the share has all mail" promise is "$SAME_MAIL" 53
 ok "and nothing was copied twice" is "$ASIDE" ""
 change 'share.ticks_kept = nil'
 
@@ -188,7 +188,7 @@ for signal in INT KILL; do
     ok "$signal: some mail was copied" is 'return #copied > 0' true
     change 'lab.server01.faults = {}'
     ok "$signal: migrate resumes when the first copy has ended" to_downtime
-    ok "$signal: mail that was deleted does not come back" is "$SAME_MAIL" "$(lua 'return 53 - #copied')"
+    ok "$signal: mail that was deleted does not come back" promise is "$SAME_MAIL" "$(lua 'return 53 - #copied')"
 done
 
 fresh
@@ -199,7 +199,7 @@ sleep 0.5
 ok "the new copy waits for the lock" not copies
 change 'lab.let_go(lab.server01)'
 ok "the new copy continues after the lock is released" begun_ends 1
-ok "the share has all mail" is "$SAME_MAIL" 53
+ok "the share has all mail" promise is "$SAME_MAIL" 53
 
 # ---- Interrupted while the service stops ---------------------------------------------------------------
 

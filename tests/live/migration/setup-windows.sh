@@ -27,7 +27,7 @@ ok "and says why" printed "the downtime begins: you must do this manually"
 ok "the service runs on" serves server01
 ok "nothing was stopped meanwhile" is 'for _, l in ipairs(lab.log) do if l:find "Stopped" then return l end end' nil
 ok "the servers are as they were" is_as "$work/before.hosts" hosts
-ok "all mail is on the share" is "$SAME_MAIL" 53
+ok "all mail is on the share" promise is "$SAME_MAIL" 53
 ok "robocopy ran for each folder, and not again where nothing was new" is "$ROBOCOPIES" 2
 ok "robocopy can neither delete nor overwrite" is 'for _, l in ipairs(lab.log) do
     if l:find "robocopy" and (l:lower():find "/purge" or l:lower():find "/mir" or not l:find "/XC /XN /XO") then return l end end' nil
@@ -45,7 +45,7 @@ change 'lab.fill(lab.server01, { [M .. "\\Domains\\a.test\\Users\\new.eml"] = "n
     end'
 
 ok "the next run asks whether the data come from the share" to_share_question server02
-ok "the share has the mail that was added, removed and changed meanwhile" is "$SAME_MAIL" 53
+ok "the share has the mail that was added, removed and changed meanwhile" promise is "$SAME_MAIL" 53
 ok "the last copy was after the stop" is "$COPY_AFTER_STOP" true
 ok "the output confirms that both sides match" printed "53 files with 5370 bytes, the same on both sides"
 ok "the output says where replaced and deleted files are kept" grep -qE \
@@ -132,7 +132,7 @@ ok "server01 serves" serves server01
 ok "server02 is stopped" stopped server02
 ok "the system files are on the share, with new paths" is \
     'return at(S .. "\\Service\\domainlist.xml") == domainlist(S, "\\") and at(S .. "\\Service\\users.DAT") == at(P .. "\\users.DAT")' true
-ok "the mail data are on the share" is "$SAME_MAIL" 53
+ok "the mail data are on the share" promise is "$SAME_MAIL" 53
 ok "both have the same failoverConfig.xml" is \
     'return at(P .. "\\failoverConfig.xml") == at(P .. "\\failoverConfig.xml", lab.server02)' true
 ok "as JSON: the preflight fails again" ends 1 init --yes --json
@@ -154,7 +154,7 @@ lua 'return all("hosts")' >"$work/before.odd.hosts"
 ok "odd folders: a dry run" ends 0 migrate --dry-run
 ok "odd folders: it changed nothing" is_as "$work/before.odd"
 ok "odd folders: migrate runs up to the downtime prompt" to_downtime
-ok "odd folders: all mail is on the share" is "$SAME_MAIL" 53
+ok "odd folders: all mail is on the share" promise is "$SAME_MAIL" 53
 ok "odd folders: migrate runs up to the licence prompt" to_licence
 ok "odd folders: server02 serves" serves server02
 ok "odd folders: paths are rewritten" is 'return at(S .. "\\Service\\domainlist.xml"):gsub("&apos;", "'"'"'") == domainlist(S, "\\")
@@ -234,7 +234,7 @@ ok "the error gives the message" printed "The network path was not found."
 ok "the service runs on, and its files are as they were" is_as "$work/before.hosts" hosts
 change 'share.reachable = true'
 ok "when the share is back, migrate resumes" to_downtime
-ok "the share has all mail" is "$SAME_MAIL" 53
+ok "the share has all mail" promise is "$SAME_MAIL" 53
 change 'share.reachable = false'
 ok "an undo without the share fails" ends 1 migrate --undo --yes
 ok "the error gives the cause" printed "The network path was not found"
@@ -253,7 +253,7 @@ ok "a file that is in use while the service runs waits for the last copy" to_dow
 ok "the output reports changed files" printed "copied; some files changed meanwhile"
 change 'lab.let_go(lab.server01)'
 ok "the last copy" ends 1 migrate --yes
-ok "the share has all mail" is "$SAME_MAIL" 53
+ok "the share has all mail" promise is "$SAME_MAIL" 53
 fresh
 ok "a file that is in use after the stop" to_downtime
 change 'lab.server01.files[(M .. "\\Spool\\1.eml"):lower()] = "later" lab.hold(lab.server01, M .. "\\Spool\\1.eml")'
@@ -336,7 +336,7 @@ ok "the error names the host" printed "server01: "
 change 'lab.server01.faults = {}'
 ok "its files are as they were" is_as "$work/before.hosts" hosts
 ok "when the host is back, migrate resumes" to_downtime
-ok "the share has all mail" is "$SAME_MAIL" 53
+ok "the share has all mail" promise is "$SAME_MAIL" 53
 ok "nothing is left open, and the service never ran on both hosts" clean_hosts
 
 fresh
@@ -348,7 +348,7 @@ ok "SIGINT stops the migration" begun_ends 1
 ok "the copy ends with it: nothing is left open" await clean_hosts
 change 'lab.server01.faults = {}'
 ok "the next run resumes" to_downtime
-ok "the share has all mail" is "$SAME_MAIL" 53
+ok "the share has all mail" promise is "$SAME_MAIL" 53
 
 fresh
 ok "migrate runs up to the downtime prompt, before a host goes down during a stop" to_downtime

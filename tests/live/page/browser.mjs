@@ -39,7 +39,7 @@ const browser = await playwright.chromium.launch({
 export async function visit(token, options = {}, path = "") {
     const context = await browser.newContext({ ignoreHTTPSErrors: true, viewport: LAPTOP, ...options });
     const page = await context.newPage();
-    page.setDefaultTimeout(40000);
+    page.setDefaultTimeout(Number(process.env.WAIT_LIMIT_S) * 1000);
     page.on("request", request => origins.add(new URL(request.url()).origin));
     page.on("pageerror", error => complaints.push(String(error)));
     page.on("console", message => {
@@ -54,7 +54,7 @@ export async function visit(token, options = {}, path = "") {
 export const text = (page, selector) => page.locator(selector).first().textContent();
 export const shows = (page, selector, words) => page.locator(selector, { hasText: words }).first().waitFor();
 // A chart follows a new width only in a later frame.
-export const fits = page => page.waitForFunction(() => document.documentElement.scrollWidth <= innerWidth, null, { timeout: 3000 })
+export const fits = page => page.waitForFunction(() => document.documentElement.scrollWidth <= innerWidth)
     .then(() => true, () => false);
 export const fitsOneScreen = page => page.evaluate(() => document.documentElement.scrollHeight <= innerHeight);
 

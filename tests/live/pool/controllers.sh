@@ -64,7 +64,7 @@ XML
 of() { # N ARGUMENT…: runs baton against controller N
     local n=$1
     shift
-    BATON_SOCKET=$work/$n.sock timeout 10 "$build/tools/baton/baton" "$@" 2>&1
+    BATON_SOCKET=$work/$n.sock timeout $((10 * BATON_TEST_FACTOR)) "$build/tools/baton/baton" "$@" 2>&1
 }
 
 # Prints the groups that the controllers N… manage and that have an active node.

@@ -55,7 +55,9 @@ end() { # MEMBER SIGNAL
     unset "pid[$1]"
 }
 
-at() { BATON_SOCKET=$work/$1.sock timeout 20 "${build_of[${version[$1]}]}/tools/baton/baton" "${@:2}" 2>&1; } # MEMBER ARGUMENT…
+at() { # MEMBER ARGUMENT…
+    BATON_SOCKET=$work/$1.sock timeout $((20 * BATON_TEST_FACTOR)) "${build_of[${version[$1]}]}/tools/baton/baton" "${@:2}" 2>&1
+}
 shows() { at "$1" status --json | jq -en "input | .groups[0] | $2" 2>&1; } # MEMBER FILTER
 has_format() { [ "$(sqlite3 -readonly "$work/state$1/journal.db" 'PRAGMA user_version')" = "$2" ]; } # MEMBER FORMAT
 

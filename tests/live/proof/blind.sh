@@ -98,7 +98,7 @@ is_selected() { # KEY SELECTOR...
 run_mode() { # KEY MODE
     local work=$top/${1/\//-}-$2
     mkdir "$work"
-    TMPDIR=$work timeout -k 5 240 unshare --net --mount --pid --fork --kill-child --mount-proc \
+    TMPDIR=$work timeout -k 5 $((3 * WAIT_LIMIT_S)) unshare --net --mount --pid --fork --kill-child --mount-proc \
         "$0" "$build" --one "${functions[$1]}" "$2" "$work" >"$work.log" 2>&1 </dev/null
     echo $? >"$work.result"
 }
@@ -108,7 +108,7 @@ judge_mode() { # KEY MODE
     case $2:$(<"$path.result") in
     sound:0) ;;
     sound:1) error='a true answer was not believed' ;;
-    *:0) error='a blind answer was believed' ;;
+    *:0) error='BROKEN PROMISE: a blind answer was believed' ;;
     *:1) ;;
     *) error='the set-up is broken' ;;
     esac

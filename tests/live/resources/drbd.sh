@@ -78,7 +78,7 @@ is_not_promoted() {
     check "... and DRBD marks its copy as Outdated" wait_for copy_is server02 Outdated
     check "... an operator may confirm that the primary is off" wait_for lab_baton confirm-stopped server01 --reason test
     check "... but not even a forced failover promotes it" wait_for fails_for_copy
-    check "... it is still secondary" lab_on server02 sh -c 'drbdadm role books | grep ^Secondary'
+    check "... it is still secondary" promise lab_on server02 sh -c 'drbdadm role books | grep ^Secondary'
 }
 
 crash_disconnected server01 server02

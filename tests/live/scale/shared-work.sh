@@ -12,7 +12,7 @@ for program in setsid systemctl; do
     lab_write server02 /usr/local/bin/$program 755 <<END
 #!/bin/sh
 for last; do case \$last in show | /var/tmp | $LAB_SHARE) echo "\$last" >>/tmp/calls ;; esac; done
-[ ! -e "/tmp/hangs-\$last" ] || exec sleep 60
+[ ! -e "/tmp/hangs-\$last" ] || exec sleep 3600
 exec /usr/bin/$program "\$@"
 END
 done

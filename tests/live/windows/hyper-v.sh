@@ -120,4 +120,5 @@ require "... which the administrator names" plan_replacement --set host=hv01 --s
 stop_batond
 require "no shell is left on a host" test "$(lua 'return lab.counts "hv01" .. "; " .. lab.counts "hv02"')" = \
     "0 shells, 0 commands; 0 shells, 0 commands"
+ok "SmarterMail never ran on both servers" never_two
 finish

@@ -37,7 +37,7 @@ sed -i '/<\/baton>/d' baton.xml
 echo "$second<state directory='$work'/><control socket='$work/socket'/><api enabled='false'/></baton>" >>baton.xml
 sed -i 's/10\.9\.0\./127.9.0./' baton.xml
 refuses() {
-    timeout 20 "$@" --config baton.xml >output 2>&1
+    timeout "$WAIT_LIMIT_S" "$@" --config baton.xml >output 2>&1
     [ $? -eq 1 ] || fail "$* does not refuse the policy: $(cat output)"
     grep -q 'health must return' output || fail "$*: $(cat output)"
 }
