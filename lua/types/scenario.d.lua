@@ -746,6 +746,11 @@ function open_sessions() end
 ---@return ScenarioAction
 function idle_sessions() end
 
+--- Makes them slow the service down, so that new connections wait four seconds.
+---@return ScenarioAction
+---@package
+function busy_sessions() end
+
 --- Makes them fill the service, so that new connections get no answer.
 ---@return ScenarioAction
 function overload() end

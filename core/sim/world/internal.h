@@ -366,8 +366,8 @@ void sessions_apply_fault(struct sim *sim, enum sim_fault_kind kind);
 void sessions_update(struct sim *sim, int answering);
 /* Returns how a working service treats a further connection that needs an answer. */
 enum event_end sessions_connect(const struct sim *sim, int node, int port);
-/* Call for each connection to a slow service, which leaves some in the kernel's queue. */
-void sessions_queue_slowly(struct sim *sim);
+/* Returns how long a connection waits until the service accepts it. */
+int64_t sessions_delay_ms(const struct sim *sim, int node);
 /* Sets the output of probe/sessions.sh. */
 void sessions_build_output(struct sim *sim, struct event *event);
 

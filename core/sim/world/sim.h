@@ -180,6 +180,7 @@ enum sim_fault_kind {
     SIM_LOCAL_QUEUE,   /* a mail server that moves has its queue on each server */
     SIM_OPEN_SESSIONS, /* clients keep sessions open, and use them all the time */
     SIM_IDLE_SESSIONS, /* they only wait in those sessions */
+    SIM_BUSY_SESSIONS, /* they slow the service down, which still has room */
     SIM_OVERLOAD,      /* they want more sessions than the service allows */
     SIM_CLOSE_SESSIONS,
     SIM_VETO, /* a before-move hook rejects planned moves */
@@ -197,7 +198,7 @@ enum sim_fault_kind {
     SIM_RESTORE_STORE_LATE, /* etcd is back; leases that ran out meanwhile expire at once */
     SIM_ROLL_BACK_STORE,    /* etcd reverts to its state before ownership was last granted */
 };
-#define SIM_FAULTS          105
+#define SIM_FAULTS          106
 #define SIM_SLOW_SERVICE_MS 10000 /* typical delay if a name server is down */
 
 struct sim_fault {
@@ -347,12 +348,11 @@ struct sim_address {
 };
 
 struct sim_sessions { /* see sessions.c */
-    bool are_wanted, are_too_many, are_idle;
+    bool are_wanted, are_too_many, are_idle, are_busy;
     bool are_open; /* on `node`, since `opened_ms` */
     int node;
     int64_t opened_ms;
-    int64_t stalled_ms;      /* since when they get no answer; 0: they do */
-    int64_t queued_until_ms; /* a slow service leaves a connection in the queue */
+    int64_t stalled_ms; /* since when they get no answer; 0: they do */
 };
 
 enum sim_share {

@@ -178,9 +178,12 @@ static void start_port_probe(
         if (depth == WANTS_MAIL) {
             apply_mail_refusal(sim, event, port);
         }
-        if (slow) { /* the service has accepted the connection, so the longer timeout applies */
-            delay_ms += SIM_SLOW_SERVICE_MS;
-            sessions_queue_slowly(sim);
+
+        int64_t late_ms = slow ? SIM_SLOW_SERVICE_MS : sessions_delay_ms(sim, place - SIM_NODE);
+
+        if (late_ms >
+            0) { /* the kernel has accepted the connection, so the longer timeout applies */
+            delay_ms += late_ms;
             event->deadline_ms = event->began_ms + response_timeout_ms > event->deadline_ms
                                      ? event->began_ms + response_timeout_ms
                                      : event->deadline_ms;

@@ -1,6 +1,6 @@
 /* The clients' open sessions. They follow the floating address, and the service has room for
  * SESSIONS_MAX of them. A full web server closes further connections; any other service leaves them
- * in the kernel's queue. So does a slow service, for a while. */
+ * in the kernel's queue. */
 #include "base/memory.h"
 #include "sim/world/internal.h"
 
@@ -12,7 +12,7 @@
     2000 /* until the clients have filled a service that has just begun to work                    \
           */
 #define KEEP_ALIVE_MS 120000 /* between two answers in an idle session, as in Dovecot's IDLE */
-#define SLOW_QUEUE_MS 4000   /* until a slow service accepts a connection */
+#define BUSY_MS       4000 /* for which a busy service leaves a connection in the kernel's queue */
 #define HTTP_PORT     80
 
 void sessions_apply_fault(struct sim *sim, enum sim_fault_kind kind)
@@ -26,6 +26,7 @@ void sessions_apply_fault(struct sim *sim, enum sim_fault_kind kind)
     } else {
         sessions->are_wanted = true;
         sessions->are_idle = kind == SIM_IDLE_SESSIONS;
+        sessions->are_busy = kind == SIM_BUSY_SESSIONS;
     }
 }
 
@@ -69,11 +70,9 @@ enum event_end sessions_connect(const struct sim *sim, int node, int port)
     return port == HTTP_PORT ? END_CLOSED : END_NO_RESPONSE;
 }
 
-void sessions_queue_slowly(struct sim *sim)
+int64_t sessions_delay_ms(const struct sim *sim, int node)
 {
-    if (sim->sessions.are_open && sim->now_ms >= sim->sessions.queued_until_ms + SLOW_QUEUE_MS) {
-        sim->sessions.queued_until_ms = sim->now_ms + SLOW_QUEUE_MS;
-    }
+    return are_open_on(sim, node) && sim->sessions.are_busy ? BUSY_MS : 0;
 }
 
 void sessions_build_output(struct sim *sim, struct event *event)
@@ -83,7 +82,6 @@ void sessions_build_output(struct sim *sim, struct event *event)
     int64_t answered_ms = is_stalled ? sessions->stalled_ms : sim->now_ms;
     int count = sessions->are_too_many ? SESSIONS_MAX : SESSIONS_FEW;
     int waiting = is_stalled && !sessions->are_idle ? count : 0;
-    bool has_queue = sessions->are_too_many || sim->now_ms < sessions->queued_until_ms;
     char text[128];
 
     if (sessions->are_idle) {
@@ -95,7 +93,7 @@ void sessions_build_output(struct sim *sim, struct event *event)
     snprintf(
         text, sizeof text,
         "open=%d queued=%d spoke=%lld answered=%lld served=%d waiting=%d waited=%lld\n",
-        are_open_on(sim, event->node) ? count : 0, has_queue, age, age, is_stalled ? 0 : count,
-        waiting, waiting > 0 ? age : 0);
+        are_open_on(sim, event->node) ? count : 0, sessions->are_too_many || sessions->are_busy,
+        age, age, is_stalled ? 0 : count, waiting, waiting > 0 ? age : 0);
     memory_replace_string(&event->payload->out, text);
 }

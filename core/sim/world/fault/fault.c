@@ -98,6 +98,7 @@ static const struct sim_fault_definition rows[SIM_FAULTS] = {
     { SIM_LOCAL_QUEUE, "local_queue", SIM_SHAPE_NONE, false, SIM_LOCAL_QUEUE, false, 0, 0 },
     { SIM_OPEN_SESSIONS, "open_sessions", SIM_SHAPE_NONE, false, SIM_CLOSE_SESSIONS, false, 0, 0 },
     { SIM_IDLE_SESSIONS, "idle_sessions", SIM_SHAPE_NONE, false, SIM_CLOSE_SESSIONS, false, 0, 0 },
+    { SIM_BUSY_SESSIONS, "busy_sessions", SIM_SHAPE_NONE, false, SIM_CLOSE_SESSIONS, false, 0, 0 },
     { SIM_OVERLOAD, "overload", SIM_SHAPE_NONE, false, SIM_CLOSE_SESSIONS, false, 0, 0 },
     { SIM_CLOSE_SESSIONS, "close_sessions", SIM_SHAPE_NONE, true, SIM_CLOSE_SESSIONS, false, 0, 0 },
     { SIM_VETO, "veto", SIM_SHAPE_NONE, false, SIM_NO_VETO, false, 0, 0 },

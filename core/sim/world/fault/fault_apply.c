@@ -487,6 +487,7 @@ static void apply_global_fault(struct sim *sim, enum sim_fault_kind kind)
         break;
     case SIM_OPEN_SESSIONS:
     case SIM_IDLE_SESSIONS:
+    case SIM_BUSY_SESSIONS:
     case SIM_OVERLOAD:
     case SIM_CLOSE_SESSIONS:
         sessions_apply_fault(sim, kind);

@@ -249,6 +249,7 @@ static const struct {
     [SIM_SHARED_DATA] = {"the service's data moves with it", "", NULL},
     [SIM_OPEN_SESSIONS] = {"clients work in open sessions", "", NULL},
     [SIM_IDLE_SESSIONS] = {"clients wait in open sessions", "", NULL},
+    [SIM_BUSY_SESSIONS] = {"clients keep the server busy", "", NULL},
     [SIM_OVERLOAD] = {"clients want more sessions than the service allows", "", NULL},
     [SIM_CLOSE_SESSIONS] = {"the clients close their sessions", "", NULL},
     [SIM_VETO] = {"a hook vetoes planned moves", "", NULL},

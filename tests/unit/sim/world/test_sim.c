@@ -1039,7 +1039,7 @@ TEST(every_fault_has_a_case)
     /* These are in tests/scenario/power. */
     seen[SIM_MISDIRECT_FENCE] = seen[SIM_DELAY_FENCE] = seen[SIM_MIGRATE] = true;
     /* These are in tests/scenario/load. */
-    seen[SIM_OPEN_SESSIONS] = seen[SIM_IDLE_SESSIONS] = true;
+    seen[SIM_OPEN_SESSIONS] = seen[SIM_IDLE_SESSIONS] = seen[SIM_BUSY_SESSIONS] = true;
     seen[SIM_OVERLOAD] = seen[SIM_CLOSE_SESSIONS] = true;
     seen[SIM_POSTPONE] = true;     /* has its own test below */
     seen[SIM_HANG_WATCHER] = true; /* tests/scenario/self-fencing/hung-watcher.lua */
@@ -1989,6 +1989,7 @@ static const struct text_case {
     {{.kind = SIM_LOCAL_QUEUE}, "local_queue()", "each server has its own mail queue"},
     {{.kind = SIM_OPEN_SESSIONS}, "open_sessions()", "clients work in open sessions"},
     {{.kind = SIM_IDLE_SESSIONS}, "idle_sessions()", "clients wait in open sessions"},
+    {{.kind = SIM_BUSY_SESSIONS}, "busy_sessions()", "clients keep the server busy"},
     {{.kind = SIM_OVERLOAD}, "overload()", "clients want more sessions than the service allows"},
     {{.kind = SIM_CLOSE_SESSIONS}, "close_sessions()", "the clients close their sessions"},
     {{.kind = SIM_VETO}, "veto()", "a hook vetoes planned moves"},
