@@ -388,6 +388,10 @@ local function run_command(r, verb, node, timeout)
         return done, why
     end
     local result = resource_command.send(r, verb, node, timeout)
+    if verb == "stop" and result.terminated then
+        -- The node answers, so a kill may work, even if its status checks are too slow to tell.
+        return false, result.detail, { state = "failed", detail = result.detail }
+    end
     local warning = (result.out or ""):match "^warning: ([^\n]+)"
     if warning then
         log("warning", ("%s %s on %s: %s"):format(verb, r.name, node.name, warning))
