@@ -8,7 +8,14 @@ lab_guard fence=hook
 unit=${SERVICE_UNITS[0]} data=$LAB_SHARE/postgresql
 by_hand="pg_ctlcluster --skip-systemctl-redirect $POSTGRESQL_VERSION-lab"
 
+# Once a minute PostgreSQL reads its lock file, and ends if another instance has replaced it.
+has_read_lock_file() {
+    local seconds
+    seconds=$(on server01 "ps -o etimes= -p \$(head -n 1 $data/postmaster.pid)") && ((seconds % 60 >= 3 && seconds % 60 < 25))
+}
+
 second_is_killed() { # COMMAND
+    require "the first instance has just read its lock file" wait_for has_read_lock_file
     lab_on_share cp -p postgresql/postmaster.pid first.pid
     on server02 "rm -f /var/log/postgresql/*lab.log $data/postmaster.pid"
     lab_by_hand server02 sh -c "$1" </dev/null &>/dev/null
