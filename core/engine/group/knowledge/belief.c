@@ -111,14 +111,20 @@ int group_find_resource(const struct group *g, int node, enum group_resource_sta
     return -1;
 }
 
+static bool has_outlasted_loop(const struct group *g, const struct group_resource *r)
+{
+    int64_t first_ms = r->restart_ms[0], last_ms = r->restart_ms[GROUP_CRASH_LOOP - 1];
+
+    return first_ms != 0 && r->status.state == GROUP_RESOURCE_RUNNING &&
+           g->now_ms - last_ms >= last_ms - first_ms + LOOP_CURE_MS;
+}
+
 bool belief_is_crash_loop(const struct group *g, int node, int resource)
 {
     const struct group_resource *r = &g->node[node].status.resource[resource];
-    int64_t first_ms = r->restart_ms[0], last_ms = r->restart_ms[GROUP_CRASH_LOOP - 1];
-    bool has_outlasted_loop = r->status.state == GROUP_RESOURCE_RUNNING &&
-                              g->now_ms - last_ms >= last_ms - first_ms + LOOP_CURE_MS;
+    int64_t first_ms = r->restart_ms[0];
 
-    return first_ms != 0 && g->now_ms - first_ms < CRASH_LOOP_MS && !has_outlasted_loop;
+    return first_ms != 0 && g->now_ms - first_ms < CRASH_LOOP_MS && !has_outlasted_loop(g, r);
 }
 
 static void store_report(
@@ -144,6 +150,10 @@ static void count_restarts(struct group *g, int node, int i, int restarts)
     bool looped = belief_is_crash_loop(g, node, i);
     bool counts = r->status.state != GROUP_RESOURCE_UNKNOWN && !r->status.added;
 
+    /* Otherwise one more crash would make a slow loop of it, which takes a minute to end. */
+    if (has_outlasted_loop(g, r)) {
+        memset(r->restart_ms, 0, sizeof r->restart_ms);
+    }
     for (int k = 0; counts && k < restarts - r->status.restarts && k < GROUP_CRASH_LOOP; k++) {
         memmove(r->restart_ms, r->restart_ms + 1, sizeof r->restart_ms - sizeof r->restart_ms[0]);
         r->restart_ms[GROUP_CRASH_LOOP - 1] = g->now_ms;
