@@ -33,10 +33,10 @@ lab_ask on server01 "systemctl stop $unit"
 check "the status says that Baton waits" wait_for lab_headline_has 'package upgrade.*up to 40 s'
 require "the wait has a bound" timed 55 "a stop during an endless upgrade is repaired" settles_on server01
 check "no restart attempt was used" has_not_intervened
-waits=$(lab_log_has 'package upgrade')
 lab_ask lab_kill_service server01
-check "a crash during an upgrade is repaired" wait_for lab_log_has 'restart in place done'
-check "... without a wait" still_prints "$waits" lab_log_has 'package upgrade'
+check "a crash during an upgrade is repaired" timed 15 "a crash during an upgrade is repaired" \
+    wait_for lab_log_has 'restart in place done'
+check "... as a failure, not after the upgrade's wait" lab_log_has 'restart in place on server01 begins: [^ ]* has failed'
 require "server01 serves after the crash" settles_on server01
 
 require "the service moves" lab_ask lab_baton failover --wait
