@@ -374,6 +374,22 @@ function resource.await_timeout(result, timeout)
     return result
 end
 
+--- Judges the result of a command whose timeout was that of its whole step. Waits.
+---@param verb string  such as "start" or "stop"
+---@param result Result
+---@param timeout number  seconds
+---@return boolean? done  nil: the node does not answer
+---@return string? why
+---@return table? status  if there is no need to request one
+function resource.judge_result(verb, result, timeout)
+    if verb == "stop" and result.terminated then
+        -- The node answers, so a kill may work, even if its status checks are too slow to tell.
+        return false, result.detail, { state = "failed", detail = result.detail }
+    end
+    local done, why = remote.to_outcome(resource.await_timeout(result, timeout))
+    return done, why
+end
+
 -- Runs a resource's command. Returns success (nil: the node does not answer), the error, and any status and warning
 -- that it printed.
 local function run_command(r, verb, node, timeout)
@@ -381,26 +397,22 @@ local function run_command(r, verb, node, timeout)
     if type(command) == "function" then
         local done, why = resource_command.call(r, verb, node, timeout)
         if type(done) == "table" then
-            return remote.to_outcome(resource.await_timeout(done, timeout))
+            return resource.judge_result(verb, done, timeout)
         elseif done == nil and why == nil then
             return true
         end
         return done, why
     end
     local result = resource_command.send(r, verb, node, timeout)
-    if verb == "stop" and result.terminated then
-        -- The node answers, so a kill may work, even if its status checks are too slow to tell.
-        return false, result.detail, { state = "failed", detail = result.detail }
-    end
     local warning = (result.out or ""):match "^warning: ([^\n]+)"
     if warning then
         log("warning", ("%s %s on %s: %s"):format(verb, r.name, node.name, warning))
     end
-    local done, why = remote.to_outcome(resource.await_timeout(result, timeout))
+    local done, why, status = resource.judge_result(verb, result, timeout)
     if done and not command.op then
-        return done, why, status_request.parse_line(result.out), warning
+        status = status_request.parse_line(result.out)
     end
-    return done, why, nil, warning
+    return done, why, status, warning
 end
 
 -- Polls the status until `evaluate` returns true or false for it. Returns nil if the node has stopped answering.

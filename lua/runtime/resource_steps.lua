@@ -97,7 +97,7 @@ local function run_stop(list, stop, i, node, timeout)
     if done and list:is_outside(node, i) then
         timeout = timeout or resource.DEFAULT_TIMEOUT
         local result = listeners.stop(list, list[i], node, kills, timeout)
-        done, why = remote.to_outcome(resource.await_timeout(result, timeout))
+        done, why = resource.judge_result(kills and "kill" or "stop", result, timeout)
     end
     list:invalidate_status(node)
     return done, why

@@ -337,13 +337,16 @@ test("preflight repeats a status check that times out, and no other", function()
     equal({ count_requests(5), count_requests(4.5, true), count_requests(0.1) }, { 3, 3, 1 })
 end)
 
-test("a stop that the node has ended for its time has failed, although no status arrives", function()
+test("a stop that the node has terminated has failed, although no status arrives", function()
     local host, _, list
     host, _, list = unit({ name = "x.service" }, function()
         host.time = host.time + 59
         return { ok = false, unknown = true, terminated = true, detail = "timed out" }
     end)
-    equal({ host.require "resource".stop(list[#list], host.group.nodes[1], 60) }, { false, "timed out" })
+    local resource, r, node = host.require "resource", list[#list], host.group.nodes[1]
+    equal({ resource.stop(r, node, 60) }, { false, "timed out" })
+    r.stop = function() return node:exec { command = { "stop" } } end
+    equal({ resource.stop(r, node, 60) }, { false, "timed out" })
 end)
 
 -- Runs the autostart check. A unit that starts at boot would run in addition to that on the active node.

@@ -181,8 +181,7 @@ static void start_port_probe(
 
         int64_t late_ms = slow ? SIM_SLOW_SERVICE_MS : sessions_delay_ms(sim, place - SIM_NODE);
 
-        if (late_ms >
-            0) { /* the kernel has accepted the connection, so the longer timeout applies */
+        if (late_ms > 0) { /* The connection is open, so the longer timeout applies. */
             delay_ms += late_ms;
             event->deadline_ms = event->began_ms + response_timeout_ms > event->deadline_ms
                                      ? event->began_ms + response_timeout_ms
