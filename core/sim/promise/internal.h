@@ -90,6 +90,7 @@ struct promise {
     struct promise_status status;
     struct promise_node node[SIM_NODES_MAX];
     uint32_t passed_probes;  /* a probe that has never passed only warns */
+    uint64_t query_hash[GROUP_PROBES_MAX]; /* of what each probe asks its node */
     struct period running;   /* a controller runs, and has the group */
     struct period able;      /* it has its network and its journal, and a pool its quorum */
     struct period leading;   /* it may act, and has its network, so that its probes count */

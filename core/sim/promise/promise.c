@@ -75,6 +75,22 @@ static int64_t get_start_timeout_ms(const struct promise *p, int resource)
     return ms > 0 ? ms : START_TIMEOUT_MS;
 }
 
+/* A probe whose command an edit has changed is a new one, and has never passed. */
+static void forget_edited_probes(struct promise *p, const struct policy_table *table)
+{
+    for (int i = 0; i < table->rules.n_probes; i++) {
+        const char *query = world_request_query(&table->probe[i].request);
+        uint64_t hash = query != nullptr ? text_hash(TEXT_HASH, query) : 0;
+        uint32_t kept = hash == p->query_hash[i] ? UINT32_MAX : ~(UINT32_C(1) << i);
+
+        p->query_hash[i] = hash;
+        p->passed_probes &= kept;
+        for (int node = 0; node < p->sim->n_nodes; node++) {
+            p->node[node].outage_probes &= kept;
+        }
+    }
+}
+
 void promise_set_policy(struct promise *p, const struct policy_table *table)
 {
     const struct group_rules *rules = &table->rules;
@@ -87,6 +103,7 @@ void promise_set_policy(struct promise *p, const struct policy_table *table)
     if (memcmp(rules->resource, p->policy.rules.resource, sizeof rules->resource) != 0) {
         p->passed_probes = 0;
     }
+    forget_edited_probes(p, table);
     p->policy = *table;
     p->notice_ms = MINUTE_MS;
     p->start_ms = 0;

@@ -148,14 +148,10 @@ static bool is_new(const struct sim *sim, const struct sim_resource *r)
     return r->optional;
 }
 
-/* True if the unit is active, and no port would show that its service is not there (yet). */
+/* True if the unit is active, and no port would show that its service is not there yet. */
 static bool seems_to_run(const struct sim *sim, const struct sim_resource *r)
 {
-    bool has_restarted = r->restarted_ms != 0 && sim->now_ms >= r->restarted_ms;
-    bool hides_its_end = r->ending == SIM_ENDING_UNNOTICED && r->script != SIM_SCRIPT_UNIT &&
-                         r->script != SIM_SCRIPT_OTHER;
-
-    return hides_its_end || (has_restarted && !ports_has_port(sim, r->name));
+    return r->restarted_ms != 0 && sim->now_ms >= r->restarted_ms && !ports_has_port(sim, r->name);
 }
 
 static bool was_ever_shown(const struct sim *sim, const char *name)
