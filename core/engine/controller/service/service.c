@@ -65,6 +65,8 @@ int64_t service_probe_pending_ms(const struct controller *c, int node, int probe
 
         if (slot->witness != NULL && witness_is_regular(slot)) {
             ms += c->group->now_ms - slot->witness_ms;
+        } else if (slot->sessions.has_failure) {
+            ms += slot->sessions.failure.latency_us / 1000;
         } else if (slot->busy) {
             ms += c->group->now_ms - slot->began_ms;
         }
