@@ -188,8 +188,8 @@ struct world_request {
             int n_headers;
             int expect;        /* expected HTTP status; 0: any below 400 */
             const char *match; /* NULL, or a string that the body must contain */
-            /* Probes the page / of a site: follows redirects within the site. A 4xx, or a redirect
-             * that can't be followed, passes as a `misfit`. */
+            /* Probes the page / of a site: follows redirects within the site. A redirect that
+             * can't be followed passes as a `misfit`. */
             bool is_site;
             bool verify;
             const char *ca_file;
@@ -335,11 +335,7 @@ struct world_fencing_token {
 /* The `code` of a command that was not run, because WinRM has refused the account. */
 #define WORLD_ACCOUNT_REFUSED 401
 
-#define WORLD_FULL            75  /* a TCP probe has passed, but the service refuses new clients */
-#define WORLD_RATE_LIMITED    429 /* an HTTP status */
-#define WORLD_UNAVAILABLE     503 /* RFC 9110, 15.6.4 */
-#define WORLD_WRITE_TIMED_OUT 124 /* the exit code of remote.shell_with_timeout at its limit */
-#define WORLD_MAIL_REFUSAL    400 /* the lowest SMTP reply code that refuses a command */
+#define WORLD_FULL            75 /* a TCP probe has passed, but the service refuses new clients */
 
 struct world_result {
     enum world_outcome outcome;
@@ -358,12 +354,13 @@ struct world_result {
     /* The host is up, but nothing listens on the TCP port. With WORLD_OK: an SMTP server refuses
      * the mail, and not by a limit for this client. */
     bool refused;
-    bool unreachable; /* no route, or an ICMP error, as some firewalls send */
-    bool misfit;      /* the service answers, but the request no longer fits it; see `is_site` */
-    int64_t value;    /* an etcd revision */
-    uint32_t programs_hash;                   /* HOOK: of the programs that confirm; 0: none */
-    bool follows_machine;                     /* HOOK: each of those has HOOKS_FOLLOWS_LINE */
-    const struct kv_answer *answer;           /* STORE */
+    bool unreachable;               /* no route, or an ICMP error, as some firewalls send */
+    bool misfit;                    /* a site's redirect can't be followed; see `is_site` */
+    bool bad_body;                  /* an HTTP response has broken off, or lacks `match` */
+    int64_t value;                  /* an etcd revision */
+    uint32_t programs_hash;         /* HOOK: of the programs that confirm; 0: none */
+    bool follows_machine;           /* HOOK: each of those has HOOKS_FOLLOWS_LINE */
+    const struct kv_answer *answer; /* STORE */
     struct world_fencing_token fencing_token; /* FENCING_TOKEN */
 };
 

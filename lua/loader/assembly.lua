@@ -10,6 +10,7 @@ local health         = require "health"
 local move_checks    = require "move_checks"
 local probe_list     = require "probe_list"
 local repairs        = require "repairs"
+local replies        = require "replies"
 local resource       = require "resource"
 local resource_list  = require "resource_list"
 local resource_merge = require "resource_merge"
@@ -158,6 +159,7 @@ function assembly.complete(spec, host)
     tables.merge(spec.probes, list.probes)
     spec.resources = { required = list.services, table.unpack(list) }
     spec.judged = list.judged
+    spec.replies = replies.MEANINGS
     spec.own = list.own
     spec.has_own_health = list.has_own_health
     spec.has_own_restart = list.has_own_restart == true

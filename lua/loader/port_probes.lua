@@ -4,6 +4,7 @@
 local known_ports = require "known_ports"
 local probe_kinds = require "probe_kinds"
 local remote      = require "remote"
+local replies     = require "replies"
 local tables      = require "tables"
 
 local port_probes = {}
@@ -106,7 +107,7 @@ local function build_local_command(r, set)
         tostring(set.check_timeout * 0.8), known_ports.find_goodbye(greeting), known.full or "" }
 end
 
--- Returns a command that exits with probe_kinds.FULL while the resource's database has no free connection, or nil.
+-- Returns a command that exits with replies.FULL while the resource's database has no free connection, or nil.
 local function build_capacity_command(r, set)
     local known = known_ports.get(r.port)
     if not r.port or r.expect or on_windows then
@@ -123,7 +124,7 @@ end
 local function make_command(r, set, command, every)
     local p = probe.exec { command = command, query = r.sim_name .. ".works", every = every,
         timeout = set.check_timeout }
-    p.warning_code = not on_windows and probe_kinds.FULL or nil
+    p.warning_code = not on_windows and replies.FULL or nil
     return p
 end
 
@@ -173,7 +174,7 @@ function port_probes.make_logins(r, set)
     local p = probe.exec { command = command, every = is_mysql and set.check_timeout or 4,
         timeout = set.check_timeout, fall = 2, rise = 1, warn_only = true }
     p.role = "admission"
-    p.warning_code = probe_kinds.FULL
+    p.warning_code = replies.FULL
     return p
 end
 

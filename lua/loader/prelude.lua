@@ -83,6 +83,7 @@ return {
     default_health = require("health").default,
     kind = function(p) return kinds[p.kind] end,
     request = probe_runner.build_request,
+    replies = probe_runner.compile_replies,
     probe = probes.confirm,
     send_mail = with_resources(probe_runner.send_mail),
     sessions = probes.check_sessions,

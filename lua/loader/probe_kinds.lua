@@ -3,12 +3,10 @@
 local floating_ip   = require "floating_ip"
 local mail_address  = require "mail_address"
 local remote        = require "remote"
+local replies       = require "replies"
 local script_values = require "script_values"
 
 local probe_kinds = {}
-
---- The code of a probe whose service has no free connection: WORLD_FULL, and an exit code of the scripts in probe/.
-probe_kinds.FULL = 75
 
 local core -- the host's primitives
 
@@ -209,13 +207,15 @@ end
 
 local function run_exec_probe(p, node)
     local request = build_command_request(p, node, p.command(node))
-    return script_values.normalise(core.wait("exec", request))
+    local result = core.wait("exec", request)
+    local ok, reply = replies.judge(p, request, result)
+    return ok, result.detail, nil, reply
 end
 
 local function run_custom_probe(p, node)
-    local value, detail, measured = p.run(node)
+    local value, detail, measured, reply = p.run(node)
     if value == true and type(detail) == "string" then
-        return true, detail, measured
+        return true, detail, measured, reply == "warning" and reply or nil
     end
     local rule = "a probe must return true, false, nil or the result of a request"
     if value == nil and core.lacks_return(p.run) then
@@ -233,7 +233,7 @@ end
 local function define_mail_probe(proto, greeting, ...)
     return {
         keys = make_probe_keys("response_timeout", "port", "tls", "verify", "ca_file", "host", "tripwire",
-            "quiet_every", ...),
+            "quiet_every", "replies", ...),
         patient = true,
         request = function(p, node)
             return {
@@ -251,15 +251,14 @@ end
 --   keys       the keys that the probe's table may have
 --   request    (probe, node) → a request that is built once and repeated without Lua; nil: `run` is used. Its
 --              `greeting` is the service's banner; `baton drill` waits for it, or else only for a connection
---   run        (probe, node) → true, false or nil, a detail, a value. May wait
+--   run        (probe, node) → true, false or nil, a detail, a value, a reply. May wait
 --   script     `run` calls the policy's own code, which may keep state
 --   patient    a service that has accepted the connection may answer late
---   warning    an exit code that is only a warning. A full share, for example, is full for all nodes
 --   frequent   the probe runs ten times a second by default
 --   role       what the probe means to the runtime and the engine; see enum group_probe_role
 local kinds = {
     tcp     = { keys = make_probe_keys("response_timeout", "port", "send", "expect", "host", "tripwire",
-        "quiet_every"), request = build_tcp_request, patient = true, warning = probe_kinds.FULL },
+        "quiet_every"), request = build_tcp_request, patient = true },
     ping    = { keys = make_probe_keys "host", request = build_ping_request, frequent = true, role = "heartbeat" },
     ssh     = { keys = make_probe_keys "response_timeout", request = build_ssh_request, patient = true,
                 role = "login" },
@@ -267,14 +266,13 @@ local kinds = {
     imap    = define_mail_probe("imap", "* "),
     pop3    = define_mail_probe("pop3", "+OK"),
     http    = { keys = make_probe_keys("response_timeout", "path", "port", "scheme", "url", "expect", "match",
-        "verify", "ca_file", "headers", "secret", "method", "host", "site"), request = build_http_request,
+        "verify", "ca_file", "headers", "secret", "method", "host", "site", "replies"), request = build_http_request,
         patient = true },
-    exec    = { keys = make_probe_keys("command", "where", "query", "input", "env", "secrets", "per_server"),
+    exec    = { keys = make_probe_keys("command", "where", "query", "input", "env", "secrets", "per_server", "replies"),
                 request = build_exec_request, run = run_exec_probe },
     address = { keys = make_probe_keys("address", "interface"), request = build_address_request,
         run = run_address_probe },
-    share   = { keys = make_probe_keys("path", "mounted"), request = build_share_request, warning = remote.NO_SPACE,
-                role = "share" },
+    share   = { keys = make_probe_keys("path", "mounted"), request = build_share_request, role = "share" },
     clock   = { keys = make_probe_keys "max_skew", run = run_clock_probe, role = "clock" },
     custom  = { keys = make_probe_keys("run", "pure", "quiet_every"), run = run_custom_probe, script = true },
     alert   = { keys = { "expires", "on", "warn_only" }, role = "alert" },

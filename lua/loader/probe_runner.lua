@@ -1,6 +1,6 @@
 --- Runs a probe on a node, or builds the request with which the host runs it.
 
-local script_values = require "script_values"
+local replies = require "replies"
 
 local probe_runner = {}
 
@@ -12,6 +12,7 @@ local kinds -- the rows of probe_kinds.lua
 ---@param probe_kinds table<string, table>
 function probe_runner.bind(primitives, probe_kinds)
     core, kinds = primitives, probe_kinds
+    replies.bind(primitives)
     return probe_runner
 end
 
@@ -24,6 +25,13 @@ function probe_runner.build_request(p, node)
     return make and make(p, node)
 end
 
+--- Returns the probe's replies in the host's form, or nil and an error.
+---@param p table  a probe
+---@return userdata?, string?
+function probe_runner.compile_replies(p)
+    return replies.compile(p, p.kind == "http" and probe_runner.build_request(p, group.nodes[1]) or nil)
+end
+
 --- Runs a probe in Lua. For a probe that connects to a port, the host calls this if it gets no connection; for one
 --- that writes to a disk or share, after a timeout. Waits.
 ---@param list ResourceList
@@ -34,7 +42,7 @@ function probe_runner.run(list, p, node)
     if kinds[p.kind].patient then
         return require("witness").confirm(list, p, kinds[p.kind].request(p, node), node)
     elseif require("slow_write").applies(p) then
-        return require("slow_write").retry(kinds[p.kind].request(p, node), node)
+        return require("slow_write").retry(p, kinds[p.kind].request(p, node), node)
     end
     return kinds[p.kind].run(p, node)
 end
@@ -43,15 +51,14 @@ end
 ---@param list ResourceList
 ---@param p table  a probe
 ---@param node Node
----@return boolean? ok, string? detail, number? value
----@return boolean? refused  the connection was rejected, or a mail server that answers has refused the mail
----@return integer? code  of the reply
+---@return boolean? ok, string? detail, number? value, string? reply
+---@return boolean? is_unreachable  there is no route, or a firewall has rejected the connection
 function probe_runner.run_once(list, p, node)
     local wanted = probe_runner.build_request(p, node)
     if wanted then
         local result = core.wait(wanted.kind, wanted)
-        local ok, detail = script_values.normalise(result)
-        return ok, detail, nil, result.refused or result.unreachable, result.code
+        local ok, reply = replies.judge(p, wanted, result)
+        return ok, result.detail, nil, reply, result.unreachable
     end
     return probe_runner.run(list, p, node)
 end

@@ -22,7 +22,7 @@ local CONFIRMATION   = 3     -- the last of those seconds, with many samples: a 
 local SAMPLES_MAX    = 10
 local ENQUEUE_AFTER  = 25    -- seconds, so in each third run: the service may log the connection
 local EPHEMERAL_PORT = 32768 -- from here up, a UDP socket usually only sends, and nobody reads what strays there
-local WARNING        = 1     -- the probe's value if a queue is stuck
+local STUCK          = 1     -- the probe's value if a queue is stuck
 
 local waiting = {} -- by node and inode: the queues that were not empty in the last sample
 local enqueued_at = {} -- by node
@@ -119,7 +119,7 @@ local function check_queues(units, node, timeout)
         end
     end
     if #texts > 0 then
-        return true, table.concat(texts, "; "), WARNING
+        return true, table.concat(texts, "; "), STUCK, "warning"
     end
     return true, "no queue is stuck"
 end
@@ -148,13 +148,11 @@ function queues.make_probe(list)
         return nil
     end
     local timeout = list.settings.check_timeout
-    local p = probe.custom { every = 10, timeout = 2 * timeout, on = on, warn_only = true, pure = true,
+    return probe.custom { every = 10, timeout = 2 * timeout, on = on, warn_only = true, pure = true,
         run = function(node)
             enqueue(ports, node, timeout)
             return check_queues(units, node, timeout)
         end }
-    p.warning_code = WARNING
-    return p
 end
 
 return queues

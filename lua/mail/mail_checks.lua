@@ -6,6 +6,7 @@ local inventory      = require "inventory"
 local mail_address   = require "mail_address"
 local postfix_script = require "postfix_script"
 local remote         = require "remote"
+local replies        = require "replies"
 local standing       = require "standing"
 local tables         = require "tables"
 
@@ -70,13 +71,14 @@ local function offer_mail(options, recipient, node)
         timeout = 5, response_timeout = 30 }
     local advice = { "on %s: see the mail log, and remove the cause; or set another recipient",
         node.name }
-    if result.failed and (result.code or 0) >= 400 then
+    local passes, reply = replies.judge({ kind = "smtp" }, nil, result)
+    if not passes and replies.MEANINGS[reply].error then
         return false, ("%s: %s"):format(recipient, result.detail), advice
-    elseif not result.ok then -- A cold standby does not answer. If another node does not, its SMTP probe fails.
+    elseif not passes then -- A cold standby does not answer. If another node does not, its SMTP probe fails.
         return "skipped", result.detail
-    elseif result.refused or result.out:find "^450 4%.1%.[16] " then -- With soft_bounce, an unknown user is deferred.
+    elseif reply == "refused" or reply == "no_mailbox" then
         return false, ("%s is refused: %s"):format(recipient, result.out), advice
-    elseif result.out:find "^[45]" then
+    elseif reply == "deferred" then
         return "skipped", ("the controller may not send to %s: %s"):format(recipient, result.out)
     end
     return true, recipient .. " is accepted"

@@ -4,27 +4,17 @@
 --- Each explain function returns the reason, or nil if the action may help.
 
 local outside_causes = require "outside_causes"
-local remote         = require "remote"
+local replies        = require "replies"
 local tables         = require "tables"
 
 local futility = {}
 
 local RECOVERY = 120 -- seconds that a service gets to recover after an outage
 local WORKED = 60 -- seconds from a service's start; if a probe fails later, the service has worked
-local NO_STORAGE = 452 -- the value of an SMTP probe if the server's disk is full; RFC 5321, 4.2.2
 
 -- Upper bound in seconds for a probe to connect. Without it, repeated brief address conflicts could invalidate every
 -- slow probe result.
 local CONNECT_TIME_MAX = 4
-
---- Seconds; a probe that takes this long to fail was waiting for a hung service.
-futility.HANG = 5
-
---- A probe's value from here up is the error code of a service that runs but refuses requests.
-futility.REFUSAL = 400
-
---- The HTTP status of a service that turns clients away on purpose; RFC 9110, 15.6.4.
-futility.UNAVAILABLE = 503
 
 local function is_failing(observed)
     return observed.failed or observed.last == "failed"
@@ -191,8 +181,8 @@ local function explain_full_share(list, node, target)
     end
     for _, name in ipairs(list.shared_requirements) do
         local here, there = node[name], (target or node)[name]
-        local is_full = list.probes[name].kind == "share" and here.last == "ok" and here.value == remote.NO_SPACE
-        if is_full and (there.value == remote.NO_SPACE or there.seen_for > here.seen_for) then
+        local is_full = list.probes[name].kind == "share" and here.reply == "no_space"
+        if is_full and (there.reply == "no_space" or there.seen_for > here.seen_for) then
             return "the share is full: " .. here.detail
         end
     end
@@ -202,7 +192,7 @@ end
 -- A mail server reports a full disk long before the disk probe has failed.
 local function explain_full_disk(list, node)
     for name, p in pairs(list.probes) do
-        if p.kind == "smtp" and node[name].last == "failed" and node[name].value == NO_STORAGE then
+        if p.kind == "smtp" and node[name].reply == "no_storage" then
             return "a restart frees no disk space"
         end
     end
@@ -213,8 +203,7 @@ end
 local function explain_unavailable(list, node)
     local why
     for _, name in ipairs(node.failed_probes) do
-        local is_prompt = list.probes[name].kind == "http" and node[name].latency < futility.HANG
-        if is_prompt and node[name].value == futility.UNAVAILABLE then
+        if node[name].reply == "unavailable" then
             why = "the service says that it is unavailable, which is no reason for a restart"
         elseif not list.probes[name].warn_only then
             return nil
@@ -345,7 +334,7 @@ end
 ---@return string?
 function futility.explain_service_restart(list, node, i, name)
     local function fails_alike(observed, other)
-        local is_answer = observed.value >= futility.REFUSAL or observed.latency < futility.HANG
+        local is_answer = replies.is_error(observed) or observed.latency < replies.HANG
         local runs = other.running ~= nil and list:get_state(other, i) == "running"
         return runs and observed.last == "failed" and is_answer
     end
@@ -359,9 +348,9 @@ function futility.explain_service_restart(list, node, i, name)
         return node.name .. " lacks the floating address"
     elseif not is_overdue and is_true_everywhere(name, fails_alike) then
         return ("%s fails on all servers alike, so a restart would not help"):format(name)
-    elseif node[name].latency >= futility.HANG then -- The service may be waiting for the file server.
+    elseif node[name].latency >= replies.HANG then -- The service may be waiting for the file server.
         return (futility.find_outage(list, list.shared_requirements))
-    elseif node[name].value == NO_STORAGE then
+    elseif node[name].reply == "no_storage" then
         return explain_full_disk(list, node)
     end
     return explain_unavailable(list, node)

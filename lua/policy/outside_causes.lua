@@ -8,11 +8,6 @@ outside_causes.LOOKUPS = { untried = 0, answered = 1, unknown = 2, fails = 3, fa
 
 local LOOKUPS = outside_causes.LOOKUPS
 
--- The values of an SMTP probe, which are the last reply's code; RFC 5321, 4.2.3.
-local STALLED     = 250 -- The server has accepted a command, and has not answered the next.
-local REFUSAL     = 400
-local LOCAL_ERROR = 451
-
 local SLOW         = 5   -- seconds; an SMTP server that takes this long may be waiting for DNS
 local PATIENCE     = 120 -- seconds after which such a server may hang by itself
 local RETURN_TIME  = 15  -- seconds that a resolver gets to follow another
@@ -22,14 +17,14 @@ local FILTERED_FOR = 30  -- seconds for which the sight of a closed firewall cou
 ---@param seen Observed
 ---@return boolean
 function outside_causes.may_lack_table(seen)
-    return seen.last == "failed" and (seen.value == LOCAL_ERROR or seen.value == STALLED)
+    return seen.reply == "local_error" or seen.reply == "stalled"
 end
 
 ---@param seen Observed
 ---@return boolean
 local function may_lack_resolver(seen)
     local is_waiting = seen.latency >= SLOW and not (seen.failed and seen.since_for >= PATIENCE)
-    return seen.value == LOCAL_ERROR or is_waiting
+    return seen.reply == "local_error" or is_waiting
 end
 
 -- Returns the cause of a probe's failure, and the name of the probe that shows that cause.
@@ -45,7 +40,7 @@ local function explain_probe(list, node, name)
         return ("a firewall blocks the service's port on %s"):format(node.name)
     elseif list.probes[name].kind ~= "smtp" then
         return nil
-    elseif seen.refused and seen.value >= REFUSAL then
+    elseif seen.reply == "refused" then
         return "the mail server reports no fault of its own: a milter or a rule refuses the mail"
     elseif resolver and resolver.last == "failed" and may_lack_resolver(seen) then
         return ("on %s, %s"):format(node.name, resolver.detail), list.resolver

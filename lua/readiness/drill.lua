@@ -7,7 +7,6 @@
 local data_findings  = require "data_findings"
 local drill_checks   = require "drill_checks"
 local duration       = require "duration"
-local futility       = require "futility"
 local remote         = require "remote"
 local restart_check  = require "restart_check"
 local service_checks = require "service_checks"
@@ -57,11 +56,11 @@ local function set_lost_ports(record, node, ports)
     store:update { lost_ports = tables.fill({ [node.name] = ports }, store.seen.lost_ports) }
 end
 
--- The status 503 fails no start, but it shows no working service either. Waits.
+-- The reply "unavailable" fails no start, but it shows no working service either. Waits.
 local function find_unavailable_page(list, node)
     return tables.find(list.own, function(name)
         local p = list.probes[name]
-        return p.kind == "http" and select(5, list.host.run_probe(p, node)) == futility.UNAVAILABLE
+        return p.kind == "http" and select(4, list.host.run_probe(p, node)) == "unavailable"
     end)
 end
 

@@ -16,6 +16,7 @@ local harmless_paths = require "harmless_paths"
 local limits         = require "limits"
 local programs       = require "programs"
 local remote         = require "remote"
+local replies        = require "replies"
 local resource       = require "resource"
 local same_data      = require "same_data"
 local service_checks = require "service_checks"
@@ -93,7 +94,7 @@ local function is_passing(node, name)
         return false
     end
     local state = node[name]
-    return state.ok and state.last == "ok" and state.value ~= remote.NO_SPACE
+    return state.ok and state.last == "ok" and state.reply ~= "no_space"
 end
 
 -- Returns the clock check. The limit is max_skew of the policy's clock probe, if there is one.
@@ -161,10 +162,10 @@ local function make_share_check(spec, tools)
             if is_passing(node, probe_name) then
                 return true, group.share
             end
-            local ok, detail = tools.run_probe(share_test, node)
-            if ok then
+            local ok, detail, _, reply = tools.run_probe(share_test, node)
+            if ok and reply ~= "no_space" then
                 return true, group.share
-            elseif ok == false then
+            elseif ok ~= nil then
                 return false, detail, advise_on_share(node, detail)
             end
             return nil, detail
@@ -550,24 +551,25 @@ end
 
 -- Runs a probe as the daemon does: with its timeout, and failing only after several consecutive failures.
 local function run_probe(list, p, node)
-    local passed, detail
+    local passed, detail, _, reply
     for try = 1, math.min(p.fall or 2, 3) do
         if try > 1 then
             sleep(math.min(p.every or 1, 1))
         end
         if p.kind == "custom" and p.timeout then
-            passed, detail = deadline(p.timeout, list.host.run_probe, p, node)
+            passed, detail, _, reply = deadline(p.timeout, list.host.run_probe, p, node)
         else
-            passed, detail = list.host.run_probe(p, node)
+            passed, detail, _, reply = list.host.run_probe(p, node)
         end
-        if not passed and p.via == "floating" and p.response_timeout and not is_reached(p) then
-            passed, detail = list.host.confirm_probe(p, node)
+        local may_be_hidden = not passed and replies.MEANINGS[reply or "none"].witness
+        if may_be_hidden and p.via == "floating" and p.response_timeout and not is_reached(p) then
+            passed, detail, _, reply = list.host.confirm_probe(p, node)
         end
         if passed then
             break
         end
     end
-    return { passed = passed, detail = detail }
+    return { passed = passed, detail = detail, warns = replies.MEANINGS[reply or "ok"].outcome == "warn" }
 end
 
 -- Returns true for probes that the daemon ignores if they have never passed. For example, many networks drop pings.
@@ -613,7 +615,7 @@ local function check_probes(list, node)
     for name, result in pairs(run_probes(list, node, names)) do
         local problem = ("%s: %s"):format(name, result.detail or "no reason is given")
         if result.passed then
-            table.insert(passed, name)
+            table.insert(passed, result.warns and ("%s (with a warning: %s)"):format(name, result.detail) or name)
         elseif is_optional_probe(list, name) then
             table.insert(ignored, problem)
         elseif result.passed == false then

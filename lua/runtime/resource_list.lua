@@ -39,7 +39,10 @@ local SERVICE_RESTART = 30 -- seconds for the restart of a required service, wit
 ---@field recipient? string
 ---@field warn_only? boolean
 ---@field must_answer? boolean   once it has passed, a command that hangs on the node has failed
----@field warning_code? integer  a value or exit code that passes with a warning
+---@field warning_code? integer  replies.FULL or remote.NO_SPACE, if the command exits with it
+---@field replies? table<integer|string, string>
+---@field expect? integer|string
+---@field via? string
 ---@field is_local? boolean  a command that connects to the resource's port on the node itself
 
 ---@class ResourceList: { [integer]: Resource }

@@ -2,6 +2,7 @@
 
 local default_health = require "default_health"
 local futility       = require "futility"
+local replies        = require "replies"
 local resource       = require "resource"
 local start_probes   = require "start_probes"
 local tables         = require "tables"
@@ -29,7 +30,7 @@ local function restart_service(list, i, node)
     local r = list.judged[i].original
     local failing = find_failing_probe(list, i, node)
     local stopped = r
-    if failing and node[failing].latency >= futility.HANG then
+    if failing and node[failing].latency >= replies.HANG then
         stopped = tables.fill({ stop_timeout = r.stop_timeout or list.judged[i].restart_deadline / 3 }, r)
     end
     local done, why = resource.stop(stopped, node)
@@ -75,12 +76,12 @@ local function has_recovered(list, i, node)
         return false
     end
     local name = find_failing_probe(list, i, node)
-    local is_quick = name and list.probes[name].port and node[name].latency < futility.HANG
+    local is_quick = name and list.probes[name].port and node[name].latency < replies.HANG
     if not is_quick then
         return false
     end
-    local passed, _, _, is_refused = list.host.run_probe(list.probes[name], node)
-    return passed and not is_refused
+    local passed, _, _, reply = list.host.run_probe(list.probes[name], node)
+    return passed and reply ~= "refused" and reply ~= "unavailable"
 end
 
 -- More services may fail during the restarts. Each is restarted once.

@@ -17,7 +17,6 @@ local MOUNT   = shared_text.new(MOUNTS .. script_file "resource/mount.sh")
 local HIDDEN  = script_file "resource/hidden_files.sh"
 
 local HIDDEN_CHECK = "hidden-files"
-local STATES = { [2] = "unmounted", [116] = "stale" } -- by the value of probe.share
 local STOP_TIMEOUT = 10 -- seconds; such a service has nothing to save
 
 -- Returns the lines of before_mount.sh as lists by their first word; or nil and an error. Waits.
@@ -122,11 +121,11 @@ function share_mount.make_repair(list, name)
     local p = list.probes[name]
     local function is_due(node)
         local observed = node[name]
-        local is_missing = observed.failed and observed.last == "failed" and STATES[observed.value] ~= nil
+        local is_missing = observed.failed and (observed.reply == "unmounted" or observed.reply == "stale")
         return is_missing and node.silent == false, observed.detail
     end
     local function run(node)
-        return repair(list, node, p, p.path or group.share, STATES[node[name].value] or "unmounted")
+        return repair(list, node, p, p.path or group.share, node[name].reply == "stale" and "stale" or "unmounted")
     end
     return {
         on = "any", attempts = 1, within = 30, requirement = true, when = is_due,

@@ -1,7 +1,8 @@
 --- Repeats the write of a disk's or share's probe with more patience; see controller/probes/slow_write.c.
 
-local remote = require "remote"
-local tables = require "tables"
+local remote  = require "remote"
+local replies = require "replies"
+local tables  = require "tables"
 
 local slow_write = {}
 
@@ -16,12 +17,14 @@ function slow_write.applies(p)
 end
 
 --- Returns whether the write completes, and a detail. Waits.
+---@param p Probe
 ---@param request table  the probe's request, which has timed out
 ---@param node Node
 ---@return boolean? completes  nil: there is no result
 ---@return string? detail
 ---@return integer? value  remote.TIMED_OUT if this write was slow too
-function slow_write.retry(request, node)
+---@return string? reply
+function slow_write.retry(p, request, node)
     local fields = tables.fill({ timeout = PATIENCE + MARGIN }, request)
     fields.kind, fields.node = nil, nil
     if not remote.is_windows(node) then
@@ -29,14 +32,14 @@ function slow_write.retry(request, node)
     end
     local began = now()
     local result = node:exec(fields)
-    if not (result.ok or result.code == remote.NO_SPACE) then
+    if not replies.judge(p, request, result) then
         return remote.to_outcome(result)
     end
     local mount = result.err:match "^mount [^\n]*" -- same_data.lua notices a new mount by the detail.
     if now() - began < request.timeout / 2 then
         return true, mount or result.detail
     end
-    return true, table.concat({ "writes are slow", mount }, "; "), remote.TIMED_OUT
+    return true, table.concat({ "writes are slow", mount }, "; "), remote.TIMED_OUT, "slow"
 end
 
 --- Explains why a planned move waits: the target's disk or share is slow, and the active node's is not.
@@ -45,7 +48,7 @@ end
 ---@param target Node
 ---@return string?
 function slow_write.explain_move(list, active, target)
-    local function is_slow(observed) return observed.value == remote.TIMED_OUT end
+    local function is_slow(observed) return observed.reply == "slow" end
     for name, p in pairs(list.probes) do
         if slow_write.applies(p) and is_slow(target[name]) and not is_slow(active[name]) then
             return ("the %s of %s is slow"):format(name, target.name)

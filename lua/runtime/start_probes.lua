@@ -1,12 +1,10 @@
 --- Runs the probes that a start waits for.
 
-local futility = require "futility"
+local replies  = require "replies"
 local resource = require "resource"
 local sessions = require "sessions"
 
 local start_probes = {}
-
-local SMTP_TOO_MANY = 421 -- RFC 5321, 3.8
 
 local CLIENTS_TIMEOUT = 2   -- seconds for other hosts to update their ARP caches after a move
 local CONFLICT_EVERY  = 5   -- seconds between two checks whether another machine has the floating address
@@ -58,15 +56,10 @@ local function adapt_timeout(list, p, node)
     return p
 end
 
--- Returns true if the failed probe shows a service that has started, and is full or says that it is unavailable. Waits.
-local function is_turning_away(list, p, node, code, seconds)
-    if p.kind == "http" and code > 0 then
-        return code == futility.UNAVAILABLE and seconds < futility.HANG
-    elseif code >= futility.REFUSAL and code ~= SMTP_TOO_MANY then
-        return false
-    end
+-- Returns true if an unanswered probe shows a service that has started, and is full. Waits.
+local function is_only_full(list, p, node, seconds)
     local is_full, _, room = list.host.check_sessions(p, node)
-    local may_await_backend = p.kind == "http" and seconds >= futility.HANG
+    local may_await_backend = p.kind == "http" and seconds >= replies.HANG
     return is_full and (room == sessions.HAS_NO_ROOM or not may_await_backend)
 end
 
@@ -81,19 +74,22 @@ local function run_probe(list, name, node, may_be_rejected)
         return list.host.isolate(name, list.host.run_probe, p, node)
     end
     local began = now()
-    local ok, detail, _, is_rejected, code = list.host.run_probe(p, node)
+    local ok, detail, _, reply, is_unreachable = list.host.run_probe(p, node)
     local seconds = now() - began
+    local is_rejected = reply == "closed" or is_unreachable
     local is_blocked = may_be_rejected and is_rejected
     local has_timed_out = seconds >= 0.99 * (p.timeout or 1)
     local has_awaited_response = seconds >= 0.99 * (p.response_timeout or 0)
     local is_dropped = has_timed_out and not has_awaited_response
     local has_no_connection = ok == false and (is_blocked or is_dropped)
     local has_no_route = ok == nil and is_rejected
-    if p.kind ~= "ssh" and (has_no_connection or has_no_route) then
-        ok = list.host.confirm_probe(p, node)
+    local may_be_hidden = replies.MEANINGS[reply or "none"].witness and (has_no_connection or has_no_route)
+    if p.kind ~= "ssh" and may_be_hidden then
+        local _
+        ok, _, _, reply = list.host.confirm_probe(p, node)
     end
-    if ok == false and not is_rejected then
-        ok = is_turning_away(list, list.probes[name], node, code or 0, seconds)
+    if ok == false and not is_rejected and replies.MEANINGS[reply or "none"].sessions then
+        ok = is_only_full(list, list.probes[name], node, seconds)
     end
     return ok, detail
 end

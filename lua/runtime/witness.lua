@@ -8,6 +8,7 @@ local floating_ip  = require "floating_ip"
 local known_ports  = require "known_ports"
 local mail_address = require "mail_address"
 local remote       = require "remote"
+local replies      = require "replies"
 local shared_text  = require "shared_text"
 local standing     = require "standing"
 local tables       = require "tables"
@@ -23,12 +24,6 @@ local SMTP    = remote.LIMIT .. script_file "probe/smtp.sh"
 local WAIT = 2 -- seconds for a connection and its answer
 local KNOCK_WAIT = 0.25 -- seconds for a TCP handshake between two servers
 local REDIRECTS_MAX = 5
-local RATE_LIMITED = 429
-local UNAVAILABLE = 503
-
--- The values of a pass; see controller/witness.c.
-local NO_WARNING = 1 -- it is as good as the controller's own
-local ANSWERS_CLIENTS = 2 -- the server is silent, but its service has given a real answer at the floating address
 
 local MAIL_PORTS = { smtp = 25, pop3 = 110, imap = 143 }
 
@@ -100,25 +95,16 @@ local function parse_site(url)
     return (host:gsub(":%d+$", ""):gsub("^www%.", ""))
 end
 
-local function is_good_status(status, request)
-    if status == RATE_LIMITED then
-        return true
-    elseif request.expect then
-        return status == request.expect
-    end
-    return status < 400
-end
-
--- Requests the page of an HTTP probe from the node `from`, and judges its status as core/live/probe/http.c does. Waits.
--- Returns the result, and why the probe no longer fits a site.
-local function request_page(from, host, port, request)
+-- Requests the page of an HTTP probe from the node `from`. Waits. Returns the result with the page's `status` and
+-- `reply`, and a warning.
+local function request_page(from, host, port, p, request)
     local url, seconds = request.url, request.response_timeout
     local result, status, target
     for redirects = 0, REDIRECTS_MAX do
         result = from:exec { command = { "sh", "-c", PAGE, "sh", host, url, tostring(seconds) }, timeout = seconds + 2,
             query = ("page:%d:%s"):format(port, host) }
         if redirects > 0 and result.code == UNREACHED then
-            return { ok = true }, "its redirect leads nowhere: " .. url
+            return { ok = true, reply = "misfit" }, "its redirect leads nowhere: " .. url
         end
         status, target = result.out:match "^(%d+) (%S*)"
         if not (status and request.is_site and parse_site(target) == parse_site(url)) then
@@ -127,16 +113,17 @@ local function request_page(from, host, port, request)
         url = target
     end
     status = tonumber(status)
-    if not status or is_good_status(status, request) then
+    if not status then
         return result
     end
     local detail = ("HTTP status %d from %s"):format(status, url)
-    if request.is_site and status < 500 then
-        return result, "the probe no longer fits the site: " .. detail
-    elseif status == UNAVAILABLE then
-        return result, "the service says that it is unavailable: " .. detail
+    local ok, reply = replies.judge(p, request, { ok = true, code = status, latency = result.latency })
+    if not ok then
+        return { failed = true, code = NO_ANSWER, detail = detail, status = status, reply = reply }
     end
-    return { failed = true, code = NO_ANSWER, detail = detail, status = status }
+    local warns = replies.MEANINGS[reply].outcome == "warn"
+    return { ok = true, out = result.out, status = reply ~= "ok" and status or nil, reply = reply },
+        warns and detail or nil
 end
 
 -- Runs a probe from the node `from` with all the patience of the controller. Waits. Returns the result, and what it
@@ -146,9 +133,9 @@ local function probe_in_full(from, host, port, p, request)
     if request.url and p.role ~= "clients" then
         gap = "only the controller can send the probe's headers and check its body"
         if not (request.headers or request.secret or request.match or request.method) then
-            local result, misfit = request_page(from, host, port, request)
+            local result, warning = request_page(from, host, port, p, request)
             if result.code ~= NO_CURL then
-                return result, misfit
+                return result, warning
             end
             gap = "an error on the page goes unnoticed: install curl on " .. from.name
         end
@@ -323,12 +310,13 @@ local function replace_controller(list, p, request, node)
     if standby and heard.ok then
         local detail = ("port %d of %s answers %s"):format(port, host, standby.name)
         if not is_in_touch(list, node) then
-            return true, detail .. ", but not the controller", is_real_answer(request, heard) and ANSWERS_CLIENTS or nil
+            local reply = is_real_answer(request, heard) and "serves_clients" or "witnessed"
+            return true, detail .. ", but not the controller", nil, reply
         elseif gap then
-            return true, ("%s, but %s"):format(detail, gap)
+            return true, ("%s, but %s"):format(detail, gap), heard.status, heard.reply or "witnessed"
         end
         answered_in = group.epoch
-        return true, detail, NO_WARNING
+        return true, detail, heard.status, heard.reply or "ok"
     elseif standby and has_no_answer(heard) then
         failure = ("asked by %s: %s"):format(standby.name, remote.format_error(heard))
     elseif standby then
@@ -339,13 +327,13 @@ local function replace_controller(list, p, request, node)
         local result = probe_in_full(node, host, port, p, request)
         if result.ok then
             return true, (failure or "no standby can try " .. host)
-                .. ", so Baton can't see whether clients reach the service"
+                .. ", so Baton can't see whether clients reach the service", nil, "witnessed"
         elseif is_unanswered(result) then
-            return false, failure or remote.format_error(result), result.status
+            return false, failure or remote.format_error(result), result.status, result.reply
         end
     end
     if failure then
-        return false, failure, heard.status
+        return false, failure, heard.status, heard.reply
     end
     return nil, "neither the controller nor a node can try " .. host
 end
@@ -357,7 +345,8 @@ end
 ---@param node Node
 ---@return boolean? answers  nil: nobody can try it
 ---@return string detail
----@return integer? value  NO_WARNING; any other pass comes with a warning. For a failure, the status of a page.
+---@return integer? value  the status of a page, unless it is "ok"
+---@return string? reply
 function witness.confirm(list, p, request, node)
     if not is_worth_asking(list, p, node) then
         return false, "no connection"
@@ -373,13 +362,14 @@ function witness.confirm(list, p, request, node)
     end)
     if standby and heard.ok then
         return true, ("port %d answers %s, but not the controller; check its ARP cache and the firewall")
-            :format(port, standby.name)
+            :format(port, standby.name), nil, "witnessed"
     elseif standby and has_no_answer(heard) then
         return false, "no connection, and no answer to " .. standby.name
     end
     if answers(node) and connect(node, host, port, request, WAIT).ok then
         if not is_filtered(list, p, node, standby, port, request.timeout) then
-            return true, ("port %d answers on the node, but not the controller; check the firewall"):format(port)
+            return true, ("port %d answers on the node, but not the controller; check the firewall"):format(port),
+                nil, "witnessed"
         end
         list.filtered_at[node] = now()
     end

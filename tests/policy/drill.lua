@@ -231,7 +231,7 @@ end)
 test("a page with the status 503 fails the drill", function()
     local site, status = make_site(), 503
     site.list.own, site.list.probes = { "page" }, { page = { kind = "http" } }
-    site.list.host.run_probe = function() return status == 200, "", nil, nil, status end
+    site.list.host.run_probe = function() return status == 200, "", nil, status == 503 and "unavailable" or "ok" end
     site.observe()
     site.move(2)
     equal({ site.steps:verify(site.nodes[2]) }, { false, "the probe page gets the status 503 from server02" })

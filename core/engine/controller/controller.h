@@ -206,10 +206,7 @@ struct controller_observation {
     int64_t latency_us;
     double value;
     const char *detail;
-    bool warning; /* the probe has passed, but `detail` names a problem */
-    bool misfit;  /* the service has answered, but `detail` says why the probe no longer fits */
-    bool refused; /* nothing listens on the port */
-    bool full;    /* the probe got no answer, but the service answers its open sessions */
+    enum group_reply reply;
 };
 void controller_report_probe(
     struct controller *controller, const struct controller_observation *observation);

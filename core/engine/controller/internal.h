@@ -63,6 +63,13 @@ struct carrier_wait {
     bool awaits_others; /* the wait ends when the other nodes have shown their links */
 };
 
+/* The second opinions that repeat a probe. */
+enum slot_question : uint8_t {
+    SLOT_ASKS_WITNESS, /* witness.c */
+    SLOT_ASKS_WRITE,   /* slow_write.c */
+    SLOT_ASKS_MAIL,    /* refusal.c */
+};
+
 /* Scheduling state of one probe, or of the status check, on one node. */
 struct schedule_slot {
     struct controller *controller;
@@ -71,10 +78,12 @@ struct schedule_slot {
     uint64_t slow_request; /* repeats a timed-out probe with a longer timeout; 0: none */
     int64_t latency_ms;    /* latency of the last probe if it passed, else 0 */
     struct policy_task *task;
-    struct policy_task *witness; /* repeats a timed-out probe on the nodes; NULL: none */
+    struct policy_task *witness; /* gets a second opinion; NULL: none */
+    enum slot_question question; /* what that task asks */
     int64_t witness_ms;          /* when that began */
     char refusal[160];           /* the result that a witness is to confirm; see refusal.c */
-    int64_t write_hung_ms;       /* when a second write has last failed; see slow_write.c */
+    double refusal_code;
+    int64_t write_hung_ms; /* when a second write has last failed; see slow_write.c */
     struct slot_sessions sessions;
     struct node_events events;   /* of the status check */
     struct carrier_wait carrier; /* of probe.carrier */
@@ -333,7 +342,7 @@ struct controller_callbacks {
     world_recorded_fn *records_written;
     world_done_fn *readiness_timer, *hook_timer, *token_reply;
     world_done_fn *probe_timer, *probe_request;
-    policy_done_fn *probe_task, *witness, *mail_sent, *sessions, *slow_write, *housekeeping;
+    policy_done_fn *probe_task, *opinion, *sessions, *housekeeping;
     void (*step_turn)(void *arg);
     world_done_fn *step_wait, *step_request;
     policy_done_fn *step_task, *drill_step, *power_answer;
@@ -501,22 +510,24 @@ bool quiet_skips_run(const struct schedule_slot *slot);
  * has measured a new value. */
 void quiet_track_value(struct schedule_slot *slot, double value);
 
-/* refusal.c: sets the outcome of an SMTP probe whose server has answered with a refusal.
- * Returns false if another node repeats the probe, whose outcome is then reported later. */
-bool refusal_judge(
-    struct schedule_slot *slot, const struct world_result *result, struct policy_result *seen);
-/* Sets the outcome of an HTTP probe that has got the status 503. */
-void refusal_judge_page(struct schedule_slot *slot, struct policy_result *seen);
-struct controller_observation refusal_end(
-    struct schedule_slot *slot, const struct policy_result *result, char text[GROUP_TEXT_MAX]);
+/* slot.c */
+struct controller_observation slot_observe(
+    const struct schedule_slot *slot, const struct policy_result *result);
+/* Starts the task of a second opinion, unless one runs. Returns true if one runs then. */
+bool slot_ask_opinion(struct schedule_slot *slot, enum slot_question question, int64_t timeout_ms);
+
+/* refusal.c: refusal_judge compares a reply with those of the other nodes. Both return true if
+ * `seen` is to be reported. */
+bool refusal_judge(struct schedule_slot *slot, struct policy_result *seen);
+bool refusal_end(
+    struct schedule_slot *slot, const struct policy_result *result,
+    struct controller_observation *seen, char text[GROUP_TEXT_MAX]);
 
 /* slow_write.c: slow_write_applies returns true if a probe of a disk or share has timed out. The
- * other two return true if `seen` is to be reported. */
-bool slow_write_applies(const struct schedule_slot *slot, const struct world_result *result);
+ * other two return true if the result is to be reported. */
+bool slow_write_applies(const struct schedule_slot *slot, const struct policy_result *seen);
 bool slow_write_judge(struct schedule_slot *slot, struct policy_result *seen);
-bool slow_write_end(
-    struct schedule_slot *slot, const struct policy_result *result,
-    struct controller_observation *seen);
+bool slow_write_end(struct schedule_slot *slot, const struct policy_result *result);
 
 /* tripwire.c: watches for the service's exit only while the probe passes on the active node. */
 void tripwire_update(struct schedule_slot *slot, enum group_outcome seen);
@@ -524,7 +535,8 @@ void tripwire_release(struct schedule_slot *slot); /* ends the watch if the prob
 
 /* witness.c: witness_update starts or cancels the witness after a probe. It returns true if the
  * witness's result replaces the probe's. */
-bool witness_update(struct schedule_slot *slot, const struct world_result *result);
+bool witness_update(
+    struct schedule_slot *slot, const struct world_result *result, enum group_reply reply);
 /* After a lost ping, a controller outside the clients' network asks the nodes at once: the
  * heartbeat may fail before a probe of the service has timed out. */
 void witness_start_early(struct controller *c, int node);

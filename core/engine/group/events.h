@@ -100,7 +100,7 @@ struct group_event {
             int64_t latency_us;
             double value; /* NAN: the probe has measured nothing */
             const char *detail;
-            bool warning, misfit, refused, full;
+            enum group_reply reply;
         } observed;
         struct {
             int node;

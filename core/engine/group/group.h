@@ -204,11 +204,8 @@ bool group_is_silent(const struct group *group, int node);
 bool group_is_node_reachable(const struct group *group, int node);
 /* Returns true if `node` is an unreachable owner on which a service answers another node. */
 bool group_is_witnessed(const struct group *group, int node);
-/* The value of a probe that has got a standby a real answer at the floating address, which the
- * controller has never reached. */
-#define GROUP_ANSWERS_CLIENTS 2
 /* Returns true if Baton leaves the service on an unreachable owner, because it answers another
- * node. With a fence, a probe of any group there must have the value GROUP_ANSWERS_CLIENTS. */
+ * node. With a fence, a probe of any group there must have GROUP_REPLY_SERVES_CLIENTS. */
 bool group_is_spared(const struct group *group, int node);
 /* Returns the name of a paused group that forbids an automatic fence of the node, or NULL. */
 const char *group_find_paused_neighbour(const struct group *group, int node);

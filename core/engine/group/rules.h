@@ -4,6 +4,7 @@
 #include "base/names.h"
 #include "base/site.h"
 #include "engine/fsm/fsm.h"
+#include "engine/group/reply.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -152,6 +153,7 @@ struct group_rules {
     struct group_resource_rules resource[GROUP_RESOURCES_MAX];
     int n_probes;
     struct group_probe_rules probe[GROUP_PROBES_MAX];
+    struct group_reply_rules reply[GROUP_REPLIES];
     int start_attempts; /* attempts for a start that fails quickly; at least 1 */
     int n_fences;
     /* fence levels, in the order they are tried */

@@ -15,19 +15,33 @@ struct group_health {          /* state of one probe on one node */
     enum group_outcome status; /* result after the rise and fall thresholds; initially UNKNOWN */
     enum group_outcome last;   /* result of the probe's most recent run */
     bool resting;              /* the probe is inactive on this node in its current role */
-    bool warning;              /* the last run passed, but `detail` names a problem */
-    bool misfit;               /* the last run passed, but the probe no longer fits the service */
-    bool refused;              /* the last run failed, because nothing listens on the port */
-    bool full;                 /* the probe passes only because open sessions are answered */
+    enum group_reply reply;    /* of the most recent run */
     int run;                   /* number of consecutive probe results that equal `last` */
     int64_t since_ms;          /* when the probe's status last changed */
     int64_t seen_ms;           /* time of the probe's last result; 0 before the first */
     int64_t passed_ms;         /* when the probe last passed; 0: never */
     int64_t latency_us;        /* duration of the probe's most recent run */
-    double value;              /* the last measured value, such as a clock offset */
+    double value;              /* for policies and people: a measurement, or the reply's code */
     int64_t measured_ms;       /* time of `value`; 0: the probe has measured nothing yet */
     char detail[GROUP_TEXT_MAX / 2];
 };
+
+/* Returns the reply of a result that has no code. */
+static inline enum group_reply group_plain_reply(enum group_outcome outcome)
+{
+    if (outcome == GROUP_UNKNOWN) {
+        return GROUP_REPLY_NONE;
+    }
+    return outcome == GROUP_OK ? GROUP_REPLY_OK : GROUP_REPLY_FAILED;
+}
+
+/* Returns true if the probe's last run has passed, but its detail names a problem. */
+static inline bool group_probe_warns(const struct group_rules *rules, const struct group_health *h)
+{
+    enum group_reply_outcome outcome = rules->reply[h->reply].outcome;
+
+    return h->last == GROUP_OK && (outcome == GROUP_REPLY_WARNS || outcome == GROUP_REPLY_FAILS);
+}
 
 enum group_resource_state {
     GROUP_RESOURCE_UNKNOWN = 0, /* no status check has reported the resource yet */

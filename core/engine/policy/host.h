@@ -182,6 +182,7 @@ enum host_read_kind {  /* a field that a policy can read; from READ_STATUS on, a
     READ_SINCE_AGE,
     READ_SEEN_AGE,
     READ_LAST,
+    READ_REPLY,
 };
 
 struct host_read { /* a field that a policy function read, and its value (strings: a hash) */
@@ -228,6 +229,7 @@ enum host_verdict {
  * policy_entry). A task's function returns true, false or nil, then the rest of policy_result. */
 enum host_function {
     HOST_REQUEST = POLICY_ENTRIES, /* builds a probe's I/O request for a node; nil if scripted */
+    HOST_REPLIES,                  /* returns a probe's compiled replies, or nil and an error */
     HOST_KIND,                     /* returns the definition of a probe's type, or nil */
     HOST_GENERIC,                  /* returns the list of built-in preflight checks */
     HOST_LOAD,                     /* runs the policy file, and returns the completed table */
@@ -628,6 +630,15 @@ int table_get_choice(
     lua_State *L, int index, const char *key, const char *const *words, int otherwise);
 /* Returns true if the value at `index` is a table with the metatable `meta_ref`. */
 bool table_has_metatable(lua_State *L, int index, int meta_ref);
+
+/* ---- replies.c ---------------------------------------------------------------------------- */
+
+/* Adds this file's primitives to the table on top of the stack. [-0, +0] MAY_THROW */
+void replies_register_functions(lua_State *L);
+/* Reads the outcomes of the replies from the policy at `index`. [-0, +0] MAY_THROW */
+void replies_read_meanings(lua_State *L, int index);
+/* Returns the rows of the probe at `index`, which live as long as the policy. [-0, +0] MAY_THROW */
+const struct policy_replies *replies_read_probe(lua_State *L, int index);
 
 /* ---- resources.c -------------------------------------------------------------------------- */
 

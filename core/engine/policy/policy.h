@@ -92,13 +92,13 @@ struct policy_probe {
     bool scripted;      /* the probe runs a Lua function; otherwise `request` is sent as it is */
     bool warn_only;     /* a failure does not make the node unhealthy */
     bool has_period;    /* the policy has set `start_period` */
-    int warning_code;   /* an exit code that passes with a warning; 0: none */
     bool must_answer;   /* once it has passed, a command that hangs on the node has failed */
     bool confirmable;   /* after a timeout, the probe's Lua task connects from the nodes */
     bool floating;      /* the target is the floating address, not the node's own */
     bool tripwire;      /* between probes, also watch the active service for a sudden exit */
     int64_t expires_ms; /* age at which a monitoring system's report becomes unknown */
     char tests[64];     /* what a library's probe without a role tests, for people; or "" */
+    const struct policy_replies *replies; /* the meaning of its request's codes */
     /* Request for the first node; policy_probe_request returns the request for any node. */
     struct world_request request;
 };
@@ -367,13 +367,17 @@ struct policy_result {
     bool shadowed;
     int64_t latency_us;
     double value;
-    bool misfit, refused; /* as in struct world_result */
-    bool warning;         /* the probe passes, but its detail is a warning */
-    bool lacks_value;     /* a probe has measured nothing, and `value` is 0 */
-    const char *detail;   /* the result's message; never NULL; valid during the callback */
+    enum group_reply reply; /* of a probe */
+    bool lacks_value;       /* a probe has measured nothing, and `value` is 0 */
+    const char *detail;     /* the result's message; never NULL; valid during the callback */
     const struct group_status *status; /* result of an answered status check; else NULL */
     const char *more; /* a check's advice, a setup step's plan or undo data, or NULL */
 };
+
+/* Returns the result of a probe whose request has ended. Only this function reads the code. */
+struct policy_result policy_judge_reply(
+    const struct policy *policy, const struct policy_replies *replies,
+    const struct world_result *result);
 
 typedef void policy_done_fn(void *arg, const struct policy_result *result);
 

@@ -85,8 +85,6 @@ static bool follow_redirect(struct http *http, const char *target, char *why, si
  * a 5xx or a hang fails. */
 static void continue_site(struct http *http, struct world_result result)
 {
-    bool is_refusal = result.code >= 400 && result.code < 500;
-    bool is_astray = http->redirects > 0 && result.outcome != WORLD_OK && result.code < 500;
     char text[512], why[160], *target = NULL;
 
     if (result.outcome == WORLD_OK) {
@@ -95,7 +93,7 @@ static void continue_site(struct http *http, struct world_result result)
     snprintf(text, sizeof text, "%s from %.120s", result.detail, http->url);
     result.detail = text;
     if (target == NULL) {
-        result.misfit = (is_refusal || is_astray) && result.code != WORLD_RATE_LIMITED;
+        result.misfit = http->redirects > 0 && result.outcome != WORLD_OK && result.code < 0;
     } else if (!curl_is_same_site(http->url, target)) {
         result.misfit = !http->has_name; /* The target may have the name that the probe lacks. */
         snprintf(text, sizeof text, "%.100s only redirects to %.120s", http->url, target);
@@ -135,9 +133,10 @@ static void on_transfer_done(struct curl_transfer *transfer, CURLcode code)
     }
     if (code == CURLE_OK || (code == CURLE_WRITE_ERROR && http->transfer.truncated)) {
         result.outcome = evaluate_response(http, (int)status, text, sizeof text);
+        result.bad_body = !body_matches(http);
     } else {
         result.outcome = curl_transfer_classify(transfer, code, text, sizeof text);
-        result.truncated = status > 0; /* The response has broken off. */
+        result.truncated = result.bad_body = status > 0; /* The response has broken off. */
     }
     if (http->url != NULL) {
         continue_site(http, result);

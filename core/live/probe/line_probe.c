@@ -25,6 +25,7 @@
 /* IMAP and POP3 reject a client without a reply code (RFC 9051 7.1.5, RFC 1939 3). Such a rejection
  * is reported with SMTP's code, so that a policy can distinguish it from a dead service. */
 #define NOT_AVAILABLE 421
+#define FIRST_REFUSAL 400 /* RFC 5321, 4.2.1 */
 
 /* ---- Protocol tables ---- */
 
@@ -220,7 +221,7 @@ static void describe_refusal(const struct probe *probe, struct world_result *res
 {
     static char text[LINE_MAX_BYTES];
 
-    if (probe->code >= WORLD_MAIL_REFUSAL) {
+    if (probe->code >= FIRST_REFUSAL) {
         result->refused = !is_client_limit(probe->last);
         result->detail = text;
         snprintf(
@@ -378,7 +379,7 @@ static bool handle_reply(struct probe *probe)
             &probe->head, WORLD_FAIL, probe->code, "takes no mail: \"%.200s\"", probe->last);
     } else if (step == smtp_steps && is_rate_limited(probe->line)) {
         report_success(probe);
-    } else if (step == &smtp_steps[SMTP_PIPELINED] && probe->code >= WORLD_MAIL_REFUSAL) {
+    } else if (step == &smtp_steps[SMTP_PIPELINED] && probe->code >= FIRST_REFUSAL) {
         report_success(probe); /* The reply to RCPT would only say that MAIL is missing. */
     } else if (expected && next == 0) {
         probe->quit_answered = true;

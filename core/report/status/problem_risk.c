@@ -301,8 +301,9 @@ static void find_probe_problems(const json_t *node, json_t *problems)
         } else if (member_is_true(probe, "warning") && !problem_is_about_load(node, probe)) {
             problem.code = "probe-warning";
             problem.refuses_clients =
-                member_is_true(node, "owns_group") &&
-                json_real_value(json_object_get(probe, "value")) >= WORLD_MAIL_REFUSAL;
+                member_is_true(node, "owns_group") && (member_equals(probe, "reply", "refused") ||
+                                                       member_equals(probe, "reply", "deferred") ||
+                                                       member_equals(probe, "reply", "no_mailbox"));
             APPEND(
                 problem.cause, "On %s, the probe %s warns: %s.", problem.subject, problem.item,
                 detail);

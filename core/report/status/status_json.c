@@ -113,19 +113,18 @@ static bool gets_redirect(
     const struct controller *controller, const struct group_health *health, int index)
 {
     const struct policy_table *table = policy_definition(controller_policy(controller));
-    const struct world_request *request = &table->probe[index].request;
 
-    if (request->kind != WORLD_HTTP || table->rules.probe[index].role != GROUP_ROLE_NONE) {
-        return false;
-    }
-    return !request->u.http.is_site && request->u.http.expect == 0 && health->last == GROUP_OK &&
-           health->value >= 300 && health->value < 400;
+    return health->reply == GROUP_REPLY_REDIRECT && health->last == GROUP_OK &&
+           table->rules.probe[index].role == GROUP_ROLE_NONE &&
+           !table->probe[index].request.u.http.is_site;
 }
 
 static json_t *probe_to_json(
-    const struct moment *moment, const struct group_probe_rules *rules,
-    const struct world_request *request, const struct group_health *health)
+    const struct moment *moment, const struct group_rules *group_rules, int index,
+    const struct group_health *health)
 {
+    const struct group_probe_rules *rules = &group_rules->probe[index];
+    bool warns = group_probe_warns(group_rules, health);
     json_t *probe = json_object();
 
     set_string(probe, "name", rules->name);
@@ -133,13 +132,16 @@ static json_t *probe_to_json(
     set_string(probe, "status", group_outcome_name(health->status));
     set_string(probe, "last", group_outcome_name(health->last));
     set_boolean(probe, "resting", health->resting);
-    if (health->warning || health->misfit || health->full) {
+    set_string(probe, "reply", group_reply_names[health->reply]);
+    if (warns) {
         set_boolean(probe, "warning", true);
     }
-    if (health->full) {
+    if (health->reply == GROUP_REPLY_CROWDED) {
         set_boolean(probe, "full", true);
-    } else if (health->misfit && request->kind == WORLD_HTTP) {
-        set_boolean(probe, health->value == WORLD_UNAVAILABLE ? "unavailable" : "misfit", true);
+    } else if (
+        warns &&
+        (health->reply == GROUP_REPLY_UNAVAILABLE || health->reply == GROUP_REPLY_MISFIT)) {
+        set_boolean(probe, group_reply_names[health->reply], true);
     }
     if (health->since_ms != 0) {
         set_integer(probe, "for_ms", compute_age_ms(moment, health->since_ms));
@@ -340,8 +342,7 @@ static json_t *node_to_json(
     set_boolean(object, "replaced", node->identity.stranger);
     for (int i = 0; i < group->rules.n_probes; i++) {
         const struct policy_table *table = policy_definition(controller_policy(controller));
-        json_t *probe = probe_to_json(
-            moment, &group->rules.probe[i], &table->probe[i].request, &node->health.probe[i]);
+        json_t *probe = probe_to_json(moment, &group->rules, i, &node->health.probe[i]);
 
         set_member(probe, "tests", probe_text_to_json(controller_policy(controller), i));
         if (table->probe[i].warn_only) {

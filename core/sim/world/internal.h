@@ -115,7 +115,7 @@ struct event_payload {
 struct event {
     const struct sim_stub *stub; /* the answer that the scenario prescribes, or NULL */
     bool mismatch;   /* the prescribed answer is not the one that the HTTP request expects */
-    bool misfit;     /* the prescribed answer is a 4xx for the probe of a site */
+    bool bad_body;   /* that answer lacks the request's `match` */
     bool invented;   /* neither the model nor the scenario knows the command or URL */
     uint64_t number; /* request ID; its low bits are the index in the event table */
     int64_t at_ms, began_ms, deadline_ms;

@@ -169,10 +169,9 @@ void stub_attach(const struct sim *sim, struct event *event, const struct world_
 
         event->stub = stub;
         event->invented = request->u.http.query == NULL && request->u.http.effect == NULL;
-        event->misfit = request->u.http.is_site && stub != NULL && stub->code / 100 == 4;
-        event->mismatch = stub != NULL && !event->misfit &&
-                          ((expect > 0 ? stub->code != expect : stub->code >= 400) ||
-                           (match != NULL && strstr(stub->out, match) == NULL));
+        event->bad_body = stub != NULL && match != NULL && strstr(stub->out, match) == NULL;
+        event->mismatch = event->bad_body ||
+                          (stub != NULL && (expect > 0 ? stub->code != expect : stub->code >= 400));
     }
 }
 
@@ -190,7 +189,7 @@ void stub_apply(const struct event *event, struct world_result *result, char det
         return;
     }
     result->outcome = (is_url ? event->mismatch : stub->code != 0) ? WORLD_FAIL : WORLD_OK;
-    result->misfit = is_url && event->misfit;
+    result->bad_body = is_url && event->bad_body;
     result->refused = false;
     result->code = stub->code;
     result->out = stub->out;

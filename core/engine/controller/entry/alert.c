@@ -40,6 +40,7 @@ static int report_to_probes(struct controller *c, const struct controller_alert 
         alert->by, alert->name[0] != '\0' ? ": " : "", (int)strcspn(alert->name, "#"), alert->name,
         alert->text[0] != '\0' ? ": " : "", alert->text);
     result.detail = detail;
+    result.reply = group_plain_reply(result.outcome);
     for (result.probe = 0; result.probe < table->rules.n_probes; result.probe++) {
         if (table->rules.probe[result.probe].role != GROUP_ROLE_ALERT) {
             continue;

@@ -59,13 +59,30 @@ static void on_probe_reply(void *arg, uint64_t request, const struct world_resul
     }
 }
 
-static void on_witness_done(void *arg, const struct policy_result *result)
+static bool end_opinion(
+    struct schedule_slot *slot, const struct policy_result *result,
+    struct controller_observation *seen, char text[GROUP_TEXT_MAX])
+{
+    switch (slot->question) {
+    case SLOT_ASKS_WITNESS:
+        return witness_end(slot, result, seen) && sessions_review(slot, seen);
+    case SLOT_ASKS_WRITE:
+        return slow_write_end(slot, result);
+    case SLOT_ASKS_MAIL:
+        return refusal_end(slot, result, seen, text);
+    }
+    unreachable();
+}
+
+static void on_second_opinion(void *arg, const struct policy_result *result)
 {
     struct schedule_slot *slot = arg;
-    struct controller_observation seen;
+    struct controller_observation seen = slot_observe(slot, result);
+    char text[GROUP_TEXT_MAX];
 
-    if (witness_end(slot, result, &seen)) {
-        observation_report(slot, &seen);
+    slot->witness = nullptr;
+    if (end_opinion(slot, result, &seen, text)) {
+        controller_report_probe(slot->controller, &seen);
     }
 }
 
@@ -77,25 +94,6 @@ static void on_sessions_counted(void *arg, const struct policy_result *result)
     if (sessions_end(slot, result, &seen)) {
         controller_report_probe(slot->controller, &seen);
     }
-}
-
-static void on_slow_write_done(void *arg, const struct policy_result *result)
-{
-    struct schedule_slot *slot = arg;
-    struct controller_observation seen;
-
-    if (slow_write_end(slot, result, &seen)) {
-        controller_report_probe(slot->controller, &seen);
-    }
-}
-
-static void on_mail_sent(void *arg, const struct policy_result *result)
-{
-    struct schedule_slot *slot = arg;
-    char text[GROUP_TEXT_MAX];
-    struct controller_observation seen = refusal_end(slot, result, text);
-
-    controller_report_probe(slot->controller, &seen);
 }
 
 static void on_housekeeping_done(void *arg, const struct policy_result *result)
@@ -348,9 +346,7 @@ const struct controller_callbacks callbacks_table = {
     .probe_timer = on_probe_timer,
     .probe_request = on_probe_reply,
     .probe_task = observation_end_task,
-    .witness = on_witness_done,
-    .slow_write = on_slow_write_done,
-    .mail_sent = on_mail_sent,
+    .opinion = on_second_opinion,
     .sessions = on_sessions_counted,
     .housekeeping = on_housekeeping_done,
     .hook_timer = on_hook_timer,

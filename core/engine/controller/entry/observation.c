@@ -31,6 +31,15 @@ static bool is_redundant_heartbeat(
            health->run % CONTROLLER_HEARTBEAT_SAMPLE != 0;
 }
 
+static bool is_new_warning(const struct controller *c, const struct controller_observation *seen)
+{
+    const struct group_health *before = &c->group->node[seen->node].health.probe[seen->probe];
+    struct group_health after = {.last = seen->outcome, .reply = seen->reply};
+
+    return group_probe_warns(&c->group->rules, &after) &&
+           (before->last != GROUP_OK || before->reply != seen->reply);
+}
+
 void controller_report_probe(
     struct controller *controller, const struct controller_observation *observation)
 {
@@ -46,8 +55,7 @@ void controller_report_probe(
     if (group_is_probe_inactive(c->group, node, probe)) {
         return; /* the node's role changed while the probe was running */
     }
-    if ((observation->warning && !health->warning) || (observation->misfit && !health->misfit) ||
-        (observation->full && !health->full)) {
+    if (is_new_warning(c, observation)) {
         controller_log(
             c, WORLD_WARNING, node, "probe", "%s passes, but %s", c->group->rules.probe[probe].name,
             observation->detail);
@@ -62,10 +70,7 @@ void controller_report_probe(
     event.u.observed.outcome = observation->outcome;
     event.u.observed.latency_us = observation->latency_us;
     event.u.observed.value = observation->value;
-    event.u.observed.warning = observation->warning;
-    event.u.observed.misfit = observation->misfit;
-    event.u.observed.refused = observation->refused;
-    event.u.observed.full = observation->full;
+    event.u.observed.reply = observation->reply;
     event.u.observed.detail = observation->detail;
     dispatch_event(c, &event, NULL);
     if (!redundant) {

@@ -27,7 +27,9 @@ static bool is_node_calm(const struct controller *c, int node)
         const struct group_health *health = &n->health.probe[i];
         bool counts = health->passed_ms != 0 && !policy_definition(c->policy)->probe[i].warn_only;
         bool hangs = schedule_get_slot(c, node, i)->timeouts > 0;
-        bool is_troubled = health->last == GROUP_FAIL || health->warning || health->full || hangs;
+        bool warns =
+            group_probe_warns(&g->rules, health) && !g->rules.reply[health->reply].is_error;
+        bool is_troubled = health->last == GROUP_FAIL || warns || hangs;
 
         if (counts && is_troubled) {
             return false;

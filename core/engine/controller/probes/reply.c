@@ -30,30 +30,20 @@ static struct controller_observation observe(
     const struct policy_result *result)
 {
     struct controller *c = slot->controller;
-    struct controller_observation observation = {
-        slot->node,
-        slot->probe,
-        outcome,
-        result->latency_us,
-        value,
-        result->detail,
-        .warning = result->warning,
-        .misfit = result->misfit,
-        .refused = result->refused};
+    struct controller_observation observation = slot_observe(slot, result);
     const struct group_health *health = &c->group->node[slot->node].health.probe[slot->probe];
     const struct group_probe_rules *rules = &c->group->rules.probe[slot->probe];
     bool is_first_failure = outcome == GROUP_FAIL && health->last == GROUP_OK;
     bool tests_server = rules->role == GROUP_ROLE_HEARTBEAT || rules->role == GROUP_ROLE_LOGIN;
     enum group_outcome stubbed = world_probe_stub(c->world, slot->node, rules->name);
-    int warning_code = policy_definition(c->policy)->probe[slot->probe].warning_code;
 
+    observation.outcome = stubbed != GROUP_UNKNOWN ? stubbed : outcome;
+    observation.value = value;
     world_value_stub(c->world, slot->node, rules->name, &observation.value);
-    if (warning_code != 0 && value == warning_code) {
-        observation.outcome = GROUP_OK;
-        observation.warning = true;
+    if (observation.outcome != result->outcome) {
+        observation.reply = group_plain_reply(observation.outcome);
     }
     if (stubbed != GROUP_UNKNOWN) {
-        observation.outcome = stubbed;
         observation.detail = "as the scenario says";
     }
     tripwire_update(slot, outcome);
@@ -217,44 +207,25 @@ bool reply_read(
     struct schedule_slot *slot, uint64_t request, const struct world_result *result,
     struct policy_result *seen, char mount[GROUP_TEXT_MAX])
 {
-    const struct world_request *sent =
-        &policy_definition(slot->controller->policy)->probe[slot->probe].request;
-    /* A probe's result code becomes its value only above 1, since 1 is a generic failure. */
-    bool is_redirect = sent->kind == WORLD_HTTP && result->code / 100 == 3;
-    bool is_full = sent->kind == WORLD_TCP && result->code == WORLD_FULL;
-    bool has_code = (result->outcome == WORLD_FAIL && result->code > 1) || is_redirect || is_full;
+    const struct controller *c = slot->controller;
+    const struct policy_probe *probe = &policy_definition(c->policy)->probe[slot->probe];
+    const struct world_request *sent = &probe->request;
 
+    *seen = policy_judge_reply(c->policy, probe->replies, result);
     if (request == slot->slow_request) {
         slot->slow_request = 0;
-        if (result->outcome != WORLD_OK) {
+        if (seen->outcome != GROUP_OK) {
             return false;
         }
         world_cancel_pending(slot->controller->world, &slot->request);
     }
-    *seen = (struct policy_result){
-        .outcome = (enum group_outcome)result->outcome,
-        .latency_us = result->latency_us,
-        .value = has_code ? result->code : 0,
-        .misfit = result->misfit,
-        .refused = result->outcome == WORLD_FAIL && result->refused,
-        .lacks_value = result->outcome == WORLD_UNKNOWN,
-        .detail = result->detail,
-    };
     if (result->outcome == WORLD_OK && read_mount(slot, result, mount)) {
         seen->detail = mount;
     }
     if (is_hung_check(slot, result)) {
         seen->outcome = GROUP_FAIL;
     }
-    if (result->code == WORLD_RATE_LIMITED) { /* rate limiting shows that the service works */
-        seen->outcome = GROUP_OK;
-    }
-    if (sent->kind == WORLD_HTTP && result->outcome == WORLD_FAIL &&
-        result->code == WORLD_UNAVAILABLE) {
-        refusal_judge_page(slot, seen);
-    }
-    if (sent->kind == WORLD_MAIL && result->outcome == WORLD_OK &&
-        result->code >= WORLD_MAIL_REFUSAL && !refusal_judge(slot, result, seen)) {
+    if (c->group->rules.reply[seen->reply].asks_peers && !refusal_judge(slot, seen)) {
         slot_end_run(slot);
         return false;
     }
@@ -265,8 +236,8 @@ bool reply_read(
             slot->turn.member, result->outcome == WORLD_OK, result->latency_us / 1000);
     }
 
-    bool is_replaced = slow_write_applies(slot, result) ? !slow_write_judge(slot, seen)
-                                                        : witness_update(slot, result);
+    bool is_replaced = slow_write_applies(slot, seen) ? !slow_write_judge(slot, seen)
+                                                      : witness_update(slot, result, seen->reply);
 
     if (is_replaced) {
         slot_end_run(slot);

@@ -1,16 +1,14 @@
 /* A service that leaves a probe unanswered may only be full. So before such a failure counts, the
  * node's kernel is asked whether open sessions are still answered (lua/runtime/sessions.lua). While
- * they are, the group sees a pass with the mark `full`, and so has nothing to repair. */
+ * they are, the group sees a pass with the reply `crowded`, and so has nothing to repair. */
 #include "base/text.h"
 #include "engine/controller/internal.h"
 
-#define ASK_MS        25000
-#define EARLY_MS      1000  /* a probe that has waited this long gets the question in advance */
-#define AGAIN_MS      5000  /* between two such questions */
-#define FULL_MS       30000 /* a probe that finds room for a moment does not end the state */
-#define HAS_NO_ROOM   1     /* the task's value; as in sessions.lua */
-#define ERROR_REPLY   400
-#define SMTP_TOO_MANY 421 /* RFC 5321, 3.8 */
+#define ASK_MS      25000
+#define EARLY_MS    1000  /* a probe that has waited this long gets the question in advance */
+#define AGAIN_MS    5000  /* between two such questions */
+#define FULL_MS     30000 /* a probe that finds room for a moment does not end the state */
+#define HAS_NO_ROOM 1     /* the task's value; as in sessions.lua */
 
 static const struct group_health *get_health(const struct schedule_slot *slot)
 {
@@ -37,14 +35,11 @@ static bool is_page(const struct schedule_slot *slot)
     return policy_definition(c->policy)->probe[slot->probe].request.kind == WORLD_HTTP;
 }
 
-/* A page with the wrong status or text is an answer too. */
 static bool is_unanswered(
     const struct schedule_slot *slot, const struct controller_observation *seen)
 {
-    bool is_error = seen->value >= ERROR_REPLY && seen->value != SMTP_TOO_MANY;
-    bool is_answer = is_page(slot) ? seen->value > 0 : is_error;
-
-    return seen->outcome == GROUP_FAIL && !seen->refused && !is_answer;
+    return seen->outcome == GROUP_FAIL &&
+           slot->controller->group->rules.reply[seen->reply].asks_sessions;
 }
 
 static bool has_timed_out(
@@ -104,9 +99,9 @@ bool sessions_review(struct schedule_slot *slot, struct controller_observation *
     if (!is_unanswered(slot, seen) || !can_ask(slot) || !needs_question(slot, seen)) {
         sessions_cancel(slot);
         sessions->are_served = false;
-        if (seen->outcome == GROUP_OK && get_health(slot)->full && !seen->warning &&
+        if (seen->reply == GROUP_REPLY_OK && get_health(slot)->reply == GROUP_REPLY_CROWDED &&
             now_ms < sessions->full_ms + FULL_MS) {
-            seen->full = true;
+            seen->reply = GROUP_REPLY_CROWDED;
             seen->detail = sessions->detail;
         }
         return true;
@@ -123,7 +118,7 @@ bool sessions_review(struct schedule_slot *slot, struct controller_observation *
 static bool was_just_full(const struct controller *c, int node)
 {
     for (int i = 0; i < c->group->rules.n_probes; i++) {
-        if (c->group->node[node].health.probe[i].full &&
+        if (c->group->node[node].health.probe[i].reply == GROUP_REPLY_CROWDED &&
             world_now_ms(c->world) < schedule_get_slot(c, node, i)->sessions.full_ms + FULL_MS) {
             return true;
         }
@@ -159,6 +154,6 @@ bool sessions_end(
                                             .probe = slot->probe,
                                             .outcome = GROUP_OK,
                                             .detail = sessions->detail,
-                                            .full = true};
+                                            .reply = GROUP_REPLY_CROWDED};
     return true;
 }

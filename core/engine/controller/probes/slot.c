@@ -149,3 +149,30 @@ void slot_cancel_run(struct schedule_slot *slot)
     slot_end_run(slot);
     policy_cancel_task(task);
 }
+
+struct controller_observation slot_observe(
+    const struct schedule_slot *slot, const struct policy_result *result)
+{
+    return (struct controller_observation){
+        .node = slot->node,
+        .probe = slot->probe,
+        .outcome = result->outcome,
+        .reply = result->reply,
+        .latency_us = result->latency_us,
+        .value = result->value,
+        .detail = result->detail,
+    };
+}
+
+bool slot_ask_opinion(struct schedule_slot *slot, enum slot_question question, int64_t timeout_ms)
+{
+    struct controller *c = slot->controller;
+
+    if (slot->witness == nullptr) {
+        slot->question = question;
+        slot->witness = policy_start_task(
+            c->policy, question == SLOT_ASKS_MAIL ? POLICY_SEND_MAIL : POLICY_PROBE, slot->probe,
+            slot->node, world_now_ms(c->world) + timeout_ms, c->on->opinion, slot, nullptr);
+    }
+    return slot->witness != nullptr;
+}

@@ -16,19 +16,19 @@ static const struct group_health *get_health(const struct schedule_slot *slot)
 
 static bool is_known_slow(const struct schedule_slot *slot)
 {
-    return get_health(slot)->last == GROUP_OK && get_health(slot)->value == WORLD_WRITE_TIMED_OUT;
+    return get_health(slot)->last == GROUP_OK && get_health(slot)->reply == GROUP_REPLY_SLOW;
 }
 
 /* On Windows, the script has no limit of its own, and is ended shortly before the timeout. */
-static bool has_timed_out(const struct schedule_slot *slot, const struct world_result *result)
+static bool has_timed_out(const struct schedule_slot *slot, const struct policy_result *seen)
 {
     const struct controller *c = slot->controller;
     bool is_late = world_now_ms(c->world) - slot->began_ms >= slot_timeout_ms(slot) * 4 / 5;
 
     if (!site_node_is_windows(&policy_site(c->policy)->node[slot->node])) {
-        return result->outcome == WORLD_FAIL && result->code == WORLD_WRITE_TIMED_OUT;
+        return c->group->rules.reply[seen->reply].asks_write;
     }
-    return result->outcome == WORLD_UNKNOWN && is_late &&
+    return seen->outcome == GROUP_UNKNOWN && is_late &&
            group_is_node_reachable(c->group, slot->node);
 }
 
@@ -43,7 +43,8 @@ static bool has_service_answered(const struct schedule_slot *slot)
         const struct group_probe_rules *rules = &c->group->rules.probe[i];
         const struct group_health *health = &c->group->node[slot->node].health.probe[i];
         const struct schedule_slot *other = schedule_get_slot(c, slot->node, i);
-        bool is_waiting = other->busy && other->began_ms <= slot->began_ms && !health->full;
+        bool is_waiting = other->busy && other->began_ms <= slot->began_ms &&
+                          health->reply != GROUP_REPLY_CROWDED;
 
         if (!rules->own || health->resting) {
             continue;
@@ -57,11 +58,11 @@ static bool has_service_answered(const struct schedule_slot *slot)
     return has_answered;
 }
 
-bool slow_write_applies(const struct schedule_slot *slot, const struct world_result *result)
+bool slow_write_applies(const struct schedule_slot *slot, const struct policy_result *seen)
 {
     enum group_probe_role role = slot->controller->group->rules.probe[slot->probe].role;
 
-    return (role == GROUP_ROLE_DISK || role == GROUP_ROLE_SHARE) && has_timed_out(slot, result);
+    return (role == GROUP_ROLE_DISK || role == GROUP_ROLE_SHARE) && has_timed_out(slot, seen);
 }
 
 bool slow_write_judge(struct schedule_slot *slot, struct policy_result *seen)
@@ -76,35 +77,22 @@ bool slow_write_judge(struct schedule_slot *slot, struct policy_result *seen)
         *seen = (struct policy_result){
             .outcome = GROUP_OK,
             .latency_us = seen->latency_us,
-            .value = WORLD_WRITE_TIMED_OUT,
-            .warning = true,
+            .value = seen->value,
+            .reply = GROUP_REPLY_SLOW,
             .detail = "the disk is slow or hangs, although the service answers"};
         return true;
     }
     /* A second write occupies a session on the node, so it is not repeated during a hang. */
-    if (slot->witness == NULL && !is_known_hung) {
-        slot->witness = policy_start_task(
-            c->policy, POLICY_PROBE, slot->probe, slot->node, world_now_ms(c->world) + TASK_MS,
-            c->on->slow_write, slot, NULL);
+    if (!is_known_hung) {
+        slot_ask_opinion(slot, SLOT_ASKS_WRITE, TASK_MS);
     }
     return slot->witness == NULL || !is_known_slow(slot);
 }
 
-bool slow_write_end(
-    struct schedule_slot *slot, const struct policy_result *result,
-    struct controller_observation *seen)
+bool slow_write_end(struct schedule_slot *slot, const struct policy_result *result)
 {
     bool has_completed = result->outcome == GROUP_OK;
-    bool is_slow = has_completed && result->value == WORLD_WRITE_TIMED_OUT;
 
-    *seen = (struct controller_observation){.node = slot->node,
-                                            .probe = slot->probe,
-                                            .outcome = result->outcome,
-                                            .latency_us = result->latency_us,
-                                            .value = is_slow ? WORLD_WRITE_TIMED_OUT : 0,
-                                            .detail = result->detail,
-                                            .warning = is_slow};
-    slot->witness = NULL;
     if (!has_completed && group_is_node_reachable(slot->controller->group, slot->node)) {
         slot->write_hung_ms = world_now_ms(slot->controller->world);
     }

@@ -6,9 +6,8 @@
 
 #include <math.h>
 
-#define WITNESS_MS         15000
-#define WITNESSES_MAX      3
-#define WITNESS_NO_WARNING 1 /* as in witness.lua */
+#define WITNESS_MS    15000
+#define WITNESSES_MAX 3
 
 static const struct policy_probe *get_probe(const struct schedule_slot *slot)
 {
@@ -25,7 +24,8 @@ static bool is_witnessed(const struct schedule_slot *slot)
     const struct group_health *health =
         &slot->controller->group->node[slot->node].health.probe[slot->probe];
 
-    return health->warning || (witness_is_regular(slot) && health->last == GROUP_OK);
+    return group_reply_is_witnessed(health->reply) ||
+           (witness_is_regular(slot) && health->last == GROUP_OK);
 }
 
 /* A connection to a dead server occupies a session on the standby, just when that must take over.
@@ -57,17 +57,9 @@ bool witness_end(
     struct schedule_slot *slot, const struct policy_result *result,
     struct controller_observation *seen)
 {
-    bool has_value = result->outcome == GROUP_OK || result->value > 0; /* a page's status */
-
-    *seen = (struct controller_observation){.node = slot->node,
-                                            .probe = slot->probe,
-                                            .outcome = result->outcome,
-                                            .latency_us = result->latency_us,
-                                            .value = has_value ? result->value : NAN,
-                                            .detail = result->detail,
-                                            .warning = result->outcome == GROUP_OK &&
-                                                       result->value != WITNESS_NO_WARNING};
-    slot->witness = NULL;
+    if (result->outcome != GROUP_OK && result->lacks_value) {
+        seen->value = NAN;
+    }
     return seen->outcome == GROUP_OK || witness_is_regular(slot) || is_witnessed(slot);
 }
 
@@ -118,9 +110,7 @@ static void start_witness(struct schedule_slot *slot)
             witness_is_regular(slot) ? get_probe(slot)->request.response_timeout_ms : 0;
 
         slot->witness_ms = now_ms;
-        slot->witness = policy_start_task(
-            c->policy, POLICY_PROBE, slot->probe, slot->node, now_ms + WITNESS_MS + patience_ms,
-            c->on->witness, slot, NULL);
+        slot_ask_opinion(slot, SLOT_ASKS_WITNESS, WITNESS_MS + patience_ms);
     }
 }
 
@@ -141,7 +131,8 @@ void witness_start_early(struct controller *c, int node)
     }
 }
 
-bool witness_update(struct schedule_slot *slot, const struct world_result *result)
+bool witness_update(
+    struct schedule_slot *slot, const struct world_result *result, enum group_reply reply)
 {
     struct controller *c = slot->controller;
     const struct policy_probe *probe = get_probe(slot);
@@ -152,7 +143,8 @@ bool witness_update(struct schedule_slot *slot, const struct world_result *resul
         policy_mark_address_reached(c->policy);
     }
     if (!probe->confirmable || (result->outcome != WORLD_FAIL && !lacks_route) ||
-        result->code > 1 || !may_be_filtered(slot, result, now_ms - slot->began_ms + 1) ||
+        !c->group->rules.reply[reply].asks_witness ||
+        !may_be_filtered(slot, result, now_ms - slot->began_ms + 1) ||
         !tests_service(slot, probe)) {
         witness_cancel(slot);
         return false;

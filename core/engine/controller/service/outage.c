@@ -177,7 +177,8 @@ static bool refuses_mail(const struct controller *c, int node)
         const struct group_health *health = &c->group->node[node].health.probe[i];
         bool is_mail = policy_definition(c->policy)->probe[i].request.kind == WORLD_MAIL;
 
-        if (is_mail && health->last == GROUP_FAIL && health->value >= WORLD_MAIL_REFUSAL) {
+        if (is_mail && health->last == GROUP_FAIL &&
+            c->group->rules.reply[health->reply].is_error) {
             return true;
         }
     }
@@ -417,7 +418,8 @@ static bool is_seen_late(const struct controller *c, int node)
     const struct group *g = c->group;
 
     for (int i = 0; i < g->rules.n_probes; i++) {
-        if (service_is_client_probe(g, node, i) && g->node[node].health.probe[i].warning) {
+        if (service_is_client_probe(g, node, i) &&
+            group_reply_is_witnessed(g->node[node].health.probe[i].reply)) {
             return g->now_ms - c->outage.last.began_ms > EXACT_MS;
         }
     }

@@ -180,7 +180,7 @@ uint32_t group_failed_probes(const struct group *group, int node)
 int group_find_full_probe(const struct group *group, int node)
 {
     for (int i = 0; i < group->rules.n_probes; i++) {
-        if (group->node[node].health.probe[i].full) {
+        if (group->node[node].health.probe[i].reply == GROUP_REPLY_CROWDED) {
             return i;
         }
     }
@@ -360,10 +360,7 @@ void node_apply_probe(struct group *g, struct group_effects *fx, const struct gr
         condition_track_probe(g, fx, ev->u.observed.node, ev->u.observed.probe);
     }
     h->last = outcome;
-    h->warning = ev->u.observed.warning;
-    h->misfit = ev->u.observed.misfit;
-    h->refused = ev->u.observed.refused;
-    h->full = ev->u.observed.full;
+    h->reply = ev->u.observed.reply;
     h->seen_ms = g->now_ms;
     h->latency_us = ev->u.observed.latency_us;
     if (!isnan(ev->u.observed.value)) {

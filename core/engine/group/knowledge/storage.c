@@ -4,10 +4,6 @@
 
 #define FRESH_MS 1000 /* for so long, that result also counts for the operation's next starts */
 
-/* The exit codes of lua/scripts/probe/share.sh, which are the probe's value. */
-#define NOT_MOUNTED  2
-#define NOT_WRITABLE 30
-
 uint32_t storage_list_probes(const struct group *g, int node)
 {
     uint32_t probes = 0;
@@ -38,7 +34,7 @@ bool storage_is_unmounted(const struct group *g, int node)
     for (uint32_t left = storage_list_probes(g, node); left != 0; left &= left - 1) {
         const struct group_health *h = &g->node[node].health.probe[__builtin_ctz(left)];
 
-        if (h->status == GROUP_FAIL && h->last == GROUP_FAIL && h->value == NOT_MOUNTED) {
+        if (h->status == GROUP_FAIL && h->last == GROUP_FAIL && h->reply == GROUP_REPLY_UNMOUNTED) {
             return true;
         }
     }
@@ -92,7 +88,7 @@ bool storage_apply_probe(struct group *g, int node, int probe)
 
     if (g->operation.row != NULL && check->node == node && (check->awaited & bit) != 0) {
         bool is_forced = g->intent.forced || g->forced == node;
-        bool has_data = h->last == GROUP_OK || (is_forced && h->value == NOT_WRITABLE);
+        bool has_data = h->last == GROUP_OK || (is_forced && h->reply == GROUP_REPLY_READ_ONLY);
 
         check->awaited &= ~bit;
         check->failed |= has_data ? 0 : bit;
@@ -100,7 +96,7 @@ bool storage_apply_probe(struct group *g, int node, int probe)
         return true;
     }
 
-    bool is_certain = h->last == GROUP_OK || h->value == NOT_MOUNTED;
+    bool is_certain = h->last == GROUP_OK || h->reply == GROUP_REPLY_UNMOUNTED;
     bool is_urgent = h->status == GROUP_UNKNOWN || g->down_since_ms != GROUP_NEVER_MS;
 
     return (storage_list_probes(g, node) & bit) != 0 && is_certain && is_urgent;

@@ -275,3 +275,33 @@ bool group_is_notice_name(const char *event)
     }
     return strcmp(event, "move-end") == 0 || strcmp(event, "before-stop") == 0;
 }
+
+const char *const group_reply_names[GROUP_REPLIES + 1] = {
+    [GROUP_REPLY_NONE] = "none",
+    [GROUP_REPLY_CLOSED] = "closed",
+    [GROUP_REPLY_FAILED] = "failed",
+    [GROUP_REPLY_OK] = "ok",
+    [GROUP_REPLY_REDIRECT] = "redirect",
+    [GROUP_REPLY_LIMITED] = "limited",
+    [GROUP_REPLY_WARNING] = "warning",
+    [GROUP_REPLY_FULL] = "full",
+    [GROUP_REPLY_NO_SPACE] = "no_space",
+    [GROUP_REPLY_MISFIT] = "misfit",
+    [GROUP_REPLY_NO_MAILBOX] = "no_mailbox",
+    [GROUP_REPLY_UNAVAILABLE] = "unavailable",
+    [GROUP_REPLY_DEFERRED] = "deferred",
+    [GROUP_REPLY_REFUSED] = "refused",
+    [GROUP_REPLY_BUSY] = "busy",
+    [GROUP_REPLY_STALLED] = "stalled",
+    [GROUP_REPLY_ERROR] = "error",
+    [GROUP_REPLY_NO_BACKEND] = "no_backend",
+    [GROUP_REPLY_NO_STORAGE] = "no_storage",
+    [GROUP_REPLY_LOCAL_ERROR] = "local_error",
+    [GROUP_REPLY_SLOW] = "slow",
+    [GROUP_REPLY_UNMOUNTED] = "unmounted",
+    [GROUP_REPLY_STALE] = "stale",
+    [GROUP_REPLY_READ_ONLY] = "read_only",
+    [GROUP_REPLY_CROWDED] = "crowded",
+    [GROUP_REPLY_WITNESSED] = "witnessed",
+    [GROUP_REPLY_SERVES_CLIENTS] = "serves_clients",
+};

@@ -263,10 +263,7 @@ static void read_probe(lua_State *L, int index, const char *name, int probe)
     into->scripted = !build_requests(L, index, probe);
     policy->pure_probes |= (uint32_t)is_stateless(L, index) << probe;
     rules->response_timeout_ms = into->scripted ? 0 : into->request.response_timeout_ms;
-    push_probe_type(L, index);
-    into->warning_code = table_get_int(L, lua_gettop(L), "warning", 0, 0, 255);
-    lua_pop(L, 1);
-    into->warning_code = table_get_int(L, index, "warning_code", into->warning_code, 0, 255);
+    into->replies = replies_read_probe(L, index);
     into->must_answer = table_get_bool(L, index, "must_answer", false);
     into->confirmable = rules->response_timeout_ms > 0 && into->request.kind != WORLD_SSH;
     rules->answers = uses_node_address(policy, into);

@@ -472,6 +472,10 @@ void request_push_result(lua_State *L, const struct world_result *result)
     lua_setfield(L, -2, "refused");
     lua_pushboolean(L, result->unreachable);
     lua_setfield(L, -2, "unreachable");
+    if (result->misfit || result->bad_body) {
+        lua_pushboolean(L, true);
+        lua_setfield(L, -2, result->misfit ? "misfit" : "bad_body");
+    }
     if (result->programs_hash != 0) {
         lua_pushinteger(L, result->programs_hash);
         lua_setfield(L, -2, "programs_hash");

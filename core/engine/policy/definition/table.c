@@ -396,6 +396,7 @@ void table_read_policy(lua_State *L)
     luaL_checkstack(L, 32, NULL);
     policy->table_line = line > 0 ? line : 1;
     read_settings(L, index);
+    replies_read_meanings(L, index);
     probes_read(L, index);
     resources_read(L, index);
     flag_probe_roles(L, index);

@@ -256,6 +256,7 @@ static void run_prelude(lua_State *L)
         [POLICY_STEP_RUN] = "step_run",
         [POLICY_STEP_UNDO] = "step_undo",
         [HOST_REQUEST] = "request",
+        [HOST_REPLIES] = "replies",
         [HOST_KIND] = "kind",
         [HOST_GENERIC] = "generic",
         [HOST_LOAD] = "load",
@@ -270,6 +271,7 @@ static void run_prelude(lua_State *L)
     advice_register_functions(L);
     view_create_objects(L);
     table_register_functions(L);
+    replies_register_functions(L);
     start_record_register_functions(L);
     evidence_register_functions(L);
     sandbox_register_functions(L);

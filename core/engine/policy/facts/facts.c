@@ -66,6 +66,7 @@ enum fact {
     F_SEEN_FOR,
     F_LAST,
     F_REFUSED,
+    F_REPLY,
 };
 
 struct field {
@@ -143,7 +144,8 @@ static const struct field probe_fields[] = {
     {"since_for", F_SINCE_FOR, READ_SINCE_AGE},
     {"seen_for", F_SEEN_FOR, READ_SEEN_AGE},
     {"last", F_LAST, READ_LAST},
-    {"refused", F_REFUSED, READ_DETAIL},
+    {"refused", F_REFUSED, READ_REPLY},
+    {"reply", F_REPLY, READ_REPLY},
     {0},
 };
 
@@ -270,7 +272,12 @@ int facts_push_probe_field(lua_State *L, int node, int probe, int id)
         lua_pushstring(L, outcomes[health->last]);
         return 1;
     case F_REFUSED:
-        lua_pushboolean(L, health->refused);
+        lua_pushboolean(
+            L, health->reply == GROUP_REPLY_CLOSED ||
+                   (health->reply == GROUP_REPLY_REFUSED && health->last == GROUP_FAIL));
+        return 1;
+    case F_REPLY:
+        lua_pushstring(L, group_reply_names[health->reply]);
         return 1;
     default:
         return 0;

@@ -62,6 +62,8 @@ static uint64_t probe_field_value(const struct policy *policy, const struct host
         return (uint64_t)health->seen_ms;
     case READ_LAST:
         return health->last;
+    case READ_REPLY:
+        return (uint64_t)health->reply << 2 | health->last;
     default:
         assert(!"unknown field of a probe result");
         return 0;

@@ -204,6 +204,15 @@ static bool downgrade_unproven_stop(struct policy_task *root, struct policy_resu
     return false;
 }
 
+/* Returns the reply that a probe's task has named at `index` (0: none), or else a plain one. */
+static enum group_reply read_reply(lua_State *co, int index, enum group_outcome outcome)
+{
+    bool is_named = index != 0 && lua_type(co, index) == LUA_TSTRING;
+    int reply = is_named ? names_find_word(group_reply_names, lua_tostring(co, index)) : -1;
+
+    return reply >= 0 ? (enum group_reply)reply : group_plain_reply(outcome);
+}
+
 static void read_results(
     struct policy_task *root, struct policy_result *result, struct group_status *status)
 {
@@ -235,6 +244,9 @@ static void read_results(
             text_replace_controls(more, "\n");
         }
         result->more = more;
+    }
+    if (root->entry == POLICY_PROBE) {
+        result->reply = read_reply(co, root->nresults > 3 ? first + 3 : 0, result->outcome);
     }
     if (root->entry == POLICY_STATUS && root->nresults > 4 &&
         resources_parse_status(co, first + 3, root->node, status)) {

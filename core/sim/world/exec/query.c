@@ -233,7 +233,7 @@ static void delay_write(struct event *event, int64_t write_ms)
     if (event->limit_ms > 0 && write_ms > event->limit_ms) {
         sim_response_set_result(
             event, END_FAIL_TEXT, "no answer within %g s", (double)event->limit_ms / 1000);
-        event->code = WORLD_WRITE_TIMED_OUT;
+        event->code = 124; /* as limit.sh exits */
         write_ms = event->limit_ms;
     }
     event->late_ms += write_ms;

@@ -8,8 +8,6 @@
 #include "engine/group/knowledge/internal.h"
 #include "engine/group/memory.h"
 
-#define REPLY_CODE_MIN 400 /* a probe with such a value has got a connection */
-
 #define PROBE_BITS     61 /* of the journal's set of probes; a prime */
 
 #define FIRST_PAUSE_MS 90000
@@ -53,7 +51,7 @@ static bool runs_and_listens(const struct group *g)
         int i = __builtin_ctz(left);
         const struct group_probe_rules *rules = &g->rules.probe[i];
         bool lacks_requirement = rules->needed && !rules->own;
-        bool is_closed = n->health.probe[i].refused && n->health.probe[i].value < REPLY_CODE_MIN;
+        bool is_closed = n->health.probe[i].reply == GROUP_REPLY_CLOSED;
 
         if (lacks_requirement || (rules->own && is_closed)) {
             return false;

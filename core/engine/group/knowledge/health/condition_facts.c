@@ -2,9 +2,6 @@
  * file writes a resource's history. */
 #include "engine/group/knowledge/internal.h"
 
-#define BAD_GATEWAY     502 /* RFC 9110, 15.6.3 */
-#define GATEWAY_TIMEOUT 504 /* RFC 9110, 15.6.5 */
-
 static bool is_required(const struct group *g, int resource)
 {
     return resource >= g->rules.n_resources;
@@ -103,7 +100,7 @@ bool condition_awaits_backend(const struct group *g, int node, int resource)
     if (took_ms >= g->rules.probe[probe].response_timeout_ms) {
         return has_answered_since(g, node, resource, health->seen_ms - took_ms);
     }
-    return health->value == BAD_GATEWAY || health->value == GATEWAY_TIMEOUT;
+    return health->reply == GROUP_REPLY_NO_BACKEND;
 }
 
 int condition_find_awaited_probe(const struct group *g, int node, int resource)

@@ -65,7 +65,7 @@ bool silence_is_service_answering(const struct group *g, int node)
         const struct group_probe_rules *rules = &g->rules.probe[i];
         const struct group_health *health = &g->node[node].health.probe[i];
         bool is_floating = has_address && rules->own && rules->response_timeout_ms > 0;
-        bool has_passed = health->last == GROUP_OK && !health->warning;
+        bool has_passed = health->last == GROUP_OK && !group_reply_is_witnessed(health->reply);
         bool reaches_node = is_direct_probe(rules) || is_floating;
 
         if (has_passed && reaches_node && is_pass_an_answer(g, node, rules)) {
@@ -242,7 +242,7 @@ static bool has_word_since(const struct group *g, const struct group_node *n, in
     for (int i = 0; i < g->rules.n_probes; i++) {
         const struct group_health *health = &n->health.probe[i];
 
-        if (g->rules.probe[i].response_timeout_ms > 0 && health->warning &&
+        if (g->rules.probe[i].response_timeout_ms > 0 && group_reply_is_witnessed(health->reply) &&
             health->passed_ms > since_ms) {
             return true;
         }
@@ -257,7 +257,7 @@ static void track_witness(struct group *g, struct group_effects *fx, const struc
     const struct group_health *health = &n->health.probe[ev->u.observed.probe];
     int earlier_failures = health->last == GROUP_FAIL ? health->run : 0;
 
-    if (ev->u.observed.warning) {
+    if (group_reply_is_witnessed(ev->u.observed.reply)) {
         n->contact.heard_ms = g->now_ms;
         if (n->contact.witnessed_ms == 0) {
             n->contact.witnessed_ms = g->now_ms;
@@ -293,7 +293,9 @@ enum group_outcome silence_apply_probe(
         if (outcome == GROUP_OK && health->status == GROUP_FAIL) {
             handle_uplink_return(g, fx, node);
         }
-    } else if (is_direct_probe(rules) && outcome == GROUP_OK && !ev->u.observed.warning) {
+    } else if (
+        is_direct_probe(rules) && outcome == GROUP_OK &&
+        !group_reply_is_witnessed(ev->u.observed.reply)) {
         contact->witnessed_ms = 0;
         record_sign_of_life(contact, g->now_ms);
         if (is_pass_an_answer(g, node, rules)) {
@@ -421,8 +423,8 @@ static bool answers_clients(const struct group *g, int node)
     for (int i = 0; i < g->rules.n_probes; i++) {
         const struct group_health *health = &g->node[node].health.probe[i];
 
-        if (g->rules.probe[i].response_timeout_ms > 0 && health->value == GROUP_ANSWERS_CLIENTS &&
-            health->status != GROUP_FAIL) {
+        if (g->rules.probe[i].response_timeout_ms > 0 &&
+            health->reply == GROUP_REPLY_SERVES_CLIENTS && health->status != GROUP_FAIL) {
             return serving_judge_health(g, node) != GROUP_NO;
         }
     }

@@ -9,8 +9,6 @@
 #include "engine/group/knowledge/internal.h"
 #include "engine/group/memory.h"
 
-#define ERROR_REPLY 400 /* a probe's value from here up is an error code that the service sent */
-
 /* Returns 0 for -1, which stands for the status. */
 static uint32_t hash_probe(const struct group *g, int probe)
 {
@@ -103,8 +101,9 @@ static bool follows_from_status(const struct group *g, int node, int probe)
 {
     const struct group_node *n = &g->node[node];
     bool tests_all = g->rules.probe[probe].role == GROUP_ROLE_CLIENTS;
+    bool has_answered = g->rules.reply[n->health.probe[probe].reply].is_error;
 
-    for (int i = 0; i < g->rules.n_resources && n->health.probe[probe].value < ERROR_REPLY; i++) {
+    for (int i = 0; i < g->rules.n_resources && !has_answered; i++) {
         bool is_tested = tests_all || (g->rules.resource[i].probes >> probe & 1) != 0;
         bool runs = n->status.resource[i].status.state == GROUP_RESOURCE_RUNNING &&
                     !belief_is_crash_loop(g, node, i);
@@ -424,7 +423,8 @@ static bool passes_on_owner(const struct group *g, int node)
     const struct group_health *h = &g->node[g->owner].health.probe[probe];
 
     /* A witness may only have connected, before the controller has its own answer. */
-    return h->last == GROUP_OK && (h->warning ? h->status == GROUP_OK : h->status != GROUP_FAIL);
+    return h->last == GROUP_OK &&
+           (group_reply_is_witnessed(h->reply) ? h->status == GROUP_OK : h->status != GROUP_FAIL);
 }
 
 /* Notices that the owner's last start or repair, which ended well, has not cured the service. */
@@ -490,7 +490,7 @@ static enum group_answer is_any_port_open(const struct group *g)
         const struct group_health *h = &g->node[g->owner].health.probe[i];
 
         if (g->rules.probe[i].own && g->rules.probe[i].response_timeout_ms > 0) {
-            if (h->last == GROUP_OK || h->value >= ERROR_REPLY ||
+            if (h->last == GROUP_OK || g->rules.reply[h->reply].is_error ||
                 has_start_opened(g, g->owner, i)) {
                 return GROUP_YES;
             }

@@ -1,0 +1,223 @@
+--- The one judge of a probe's result. One table maps a code to a reply, and one maps a reply to its outcome. The
+--- periodic probes, a start, the witness and preflight all use them; core/engine/policy/definition/replies.c applies them.
+
+local remote = require "remote"
+local tables = require "tables"
+
+local replies = {}
+
+--- Seconds; a probe that takes this long to fail was waiting for a hung service.
+replies.HANG = 5
+
+--- The code of a probe whose service has no free connection: WORLD_FULL, and an exit code of the scripts in probe/.
+replies.FULL = 75
+
+---@class ReplyMeaning
+---@field outcome "as_ended"|"pass"|"warn"|"fail"  "warn" passes, and the status shows the detail
+---@field error? boolean     the service has turned the request down, so it accepts connections
+---@field witness? boolean   if another node gets an answer, the probe passes
+---@field sessions? boolean  if the service answers its open sessions, the probe passes
+---@field peers? boolean     it is this node's fault only if another node accepts the request
+---@field write? boolean     if a second write with more patience completes, the probe passes
+---@field public? boolean    a policy may give a code this reply
+
+--- By the names of core/engine/group/reply.h.
+---@type table<string, ReplyMeaning>
+replies.MEANINGS = {
+    ok             = { outcome = "pass", public = true },
+    redirect       = { outcome = "pass" },
+    limited        = { outcome = "pass", error = true, public = true }, -- works, but not for this client
+    warning        = { outcome = "warn", public = true },
+    full           = { outcome = "warn", public = true }, -- has no free connection; a restart would end the others
+    no_space       = { outcome = "warn" }, -- a full share is full for all nodes
+    misfit         = { outcome = "warn" }, -- the site answers, but the probe no longer fits it
+    no_mailbox     = { outcome = "warn", error = true }, -- it is deleted on one server after the other
+    unavailable    = { outcome = "warn", error = true, peers = true, public = true },
+    deferred       = { outcome = "warn", error = true, peers = true }, -- a mail server's limit for this client
+    refused        = { outcome = "warn", error = true, peers = true }, -- any other refusal of the mail
+    error          = { outcome = "fail", error = true, public = true },
+    no_backend     = { outcome = "fail", error = true, public = true },
+    no_storage     = { outcome = "fail", error = true },
+    local_error    = { outcome = "fail", error = true },
+    busy           = { outcome = "fail", error = true, sessions = true, public = true },
+    stalled        = { outcome = "fail", sessions = true }, -- has accepted a command, and not answered the next
+    failed         = { outcome = "fail", sessions = true },
+    closed         = { outcome = "fail", witness = true }, -- nothing listens on the port
+    none           = { outcome = "as_ended", witness = true, sessions = true },
+    slow           = { outcome = "fail", write = true },
+    unmounted      = { outcome = "fail" },
+    stale          = { outcome = "fail" },
+    read_only      = { outcome = "fail" },
+    -- The results of a second opinion:
+    crowded        = { outcome = "warn" }, -- no answer, but the open sessions get theirs
+    witnessed      = { outcome = "warn" }, -- only another node has got an answer
+    serves_clients = { outcome = "warn" }, -- a silent server has given one a real answer at the floating address
+}
+
+--- A range of codes and its reply. The first row that matches counts. Without one, the reply is "ok" if the request has
+--- passed, and otherwise "closed", "failed" or "none".
+---@class ReplyRow
+---@field from integer
+---@field to integer
+---@field reply string
+---@field request? "passed"|"failed"  how the request has ended. An SMTP dialogue passes if only the mail is refused
+---@field refused? boolean  and not by a limit for this client
+---@field within? integer   seconds
+---@field text? string      a part of the detail
+
+---@param from integer
+---@param to integer
+---@param reply string
+---@param conditions? table
+---@return ReplyRow
+local function row(from, to, reply, conditions)
+    return tables.merge({ from = from, to = to, reply = reply }, conditions or {})
+end
+
+-- RFC 9110, 15, and RFC 6585, 4. A late 503 is a timeout inside the service.
+local PAGE_ERRORS = { row(502, 502, "no_backend"), row(504, 504, "no_backend"), row(100, 999, "error") }
+local PAGE        = { row(100, 299, "ok"), row(300, 399, "redirect"), row(429, 429, "limited") }
+local UNAVAILABLE = { row(503, 503, "unavailable", { within = replies.HANG }) }
+local SITE        = { row(400, 499, "misfit") }
+
+-- RFC 5321, 3.8 and 4.2. The greeting with which an IMAP or POP3 server turns a client away counts as 421.
+local FAILED, PASSED = { request = "failed" }, { request = "passed" }
+local MAIL_ERRORS = { row(250, 250, "stalled", FAILED), row(421, 421, "busy", FAILED),
+    row(451, 451, "local_error", FAILED), row(452, 452, "no_storage", FAILED), row(400, 999, "error", FAILED) }
+local MAIL_REFUSALS = { row(400, 999, "refused", { request = "passed", refused = true }),
+    row(400, 999, "deferred", PASSED) }
+
+-- RFC 3463, 3.2; Postfix sends these with 450 under soft_bounce. SmarterMail sends only words.
+for _, text in ipairs { " 5.1.1 ", " 4.1.1 ", " 5.1.6 ", " 4.1.6 ", "no such user", "user unknown", "unknown user",
+    "unrouteable address" } do
+    table.insert(MAIL_REFUSALS, 1, row(400, 999, "no_mailbox", { request = "passed", text = text }))
+end
+
+-- The exit codes of probe/share.sh, disk/write.sh and the checks of databases.
+local FULL     = { row(replies.FULL, replies.FULL, "full") }
+local NO_SPACE = { row(remote.NO_SPACE, remote.NO_SPACE, "no_space") }
+local WRITE    = { row(remote.TIMED_OUT, remote.TIMED_OUT, "slow") }
+local SHARE    = { row(2, 2, "unmounted"), row(30, 30, "read_only"), row(116, 116, "stale") }
+local WARNINGS = { [replies.FULL] = FULL, [remote.NO_SPACE] = NO_SPACE }
+
+---@param p Probe
+---@param request table?
+---@return ReplyRow[]
+local function list_page_rows(p, request)
+    if p.expect then
+        return PAGE_ERRORS
+    end
+    local is_site, is_to_service = request and request.is_site, not p.host or p.via == "floating"
+    return tables.join(PAGE, is_site and SITE or {}, is_to_service and UNAVAILABLE or {}, PAGE_ERRORS)
+end
+
+-- The probe of the floating address tests only the path to the service.
+---@param p Probe
+---@return ReplyRow[]
+local function list_mail_rows(p)
+    return tables.join(MAIL_ERRORS, p.role == "clients" and {} or MAIL_REFUSALS)
+end
+
+---@type table<string, fun(p: Probe, request: table?): ReplyRow[]>
+local ROWS_OF = {
+    http = list_page_rows, smtp = list_mail_rows, imap = list_mail_rows, pop3 = list_mail_rows,
+    tcp = function() return tables.join(FULL, MAIL_ERRORS) end,
+    exec = function(p) return tables.join(WARNINGS[p.warning_code] or {}, p.role == "disk" and WRITE or {}) end,
+    share = function() return tables.join(NO_SPACE, WRITE, SHARE) end,
+}
+
+---@param key any  such as 503 or "500-599"
+---@return integer?, integer?
+local function parse_codes(key)
+    local text = math.type(key) == "integer" and tostring(key) or key
+    if type(text) ~= "string" then
+        return nil
+    end
+    local from, to = text:match "^(%d%d?%d?%d?%d?)%-(%d%d?%d?%d?%d?)$"
+    from = math.tointeger(from or text:match "^%d%d?%d?%d?%d?$")
+    to = math.tointeger(to) or from
+    if from and from <= to then
+        return from, to
+    end
+    return nil
+end
+
+---@return string
+local function format_public()
+    local names = {}
+    for _, name in ipairs(tables.list_keys(replies.MEANINGS)) do
+        if replies.MEANINGS[name].public then
+            table.insert(names, name)
+        end
+    end
+    return table.concat(names, ", ")
+end
+
+-- Returns the rows of a probe's key `replies`, the narrowest first; or nil and an error.
+---@param own any
+---@return ReplyRow[]?, string?
+local function read_own_rows(own)
+    local example = 'write replies = { [429] = "error", ["500-599"] = "warning" }'
+    local rows = {}
+    if type(own) ~= "table" then
+        return nil, ("replies is a %s: %s"):format(type(own), example)
+    end
+    for key, name in pairs(own) do
+        local from, to = parse_codes(key)
+        if not (from and to) then
+            return nil, ("replies: %s is no code or range of codes: %s"):format(tostring(key), example)
+        elseif not (replies.MEANINGS[name] or {}).public then
+            return nil, ("replies: there is no reply '%s'; there are: %s"):format(tostring(name), format_public())
+        end
+        table.insert(rows, row(from, to, name))
+    end
+    table.sort(rows, function(a, b)
+        if a.to - a.from == b.to - b.from then
+            return a.from < b.from
+        end
+        return a.to - a.from < b.to - b.from
+    end)
+    return rows
+end
+
+local core -- the host's primitives
+
+--- Passes the host's primitives to this module.
+---@param primitives table
+function replies.bind(primitives)
+    core = primitives
+end
+
+--- Returns the rows of a probe in the host's form, or nil and an error. An explicit `expect` precedes the policy's
+--- rows, and those precede the rows of the probe's kind.
+---@param p Probe
+---@param request table?  that of an HTTP probe
+---@return userdata?, string?
+function replies.compile(p, request)
+    local own, why = read_own_rows(p.replies or {})
+    if not own then
+        return nil, why
+    end
+    local status = p.kind == "http" and math.tointeger(p.expect)
+    local expected = status and { row(status, status, "ok") } or {}
+    local usual = ROWS_OF[p.kind] and ROWS_OF[p.kind](p, request) or {}
+    return core.compile_replies(tables.join(expected, own, usual))
+end
+
+--- Returns whether the result of a probe's request passes, and its reply.
+---@param p Probe
+---@param request table?  that of an HTTP probe
+---@param result table
+---@return boolean? passes, string reply
+function replies.judge(p, request, result)
+    return core.judge_reply(assert(replies.compile(p, request)), result)
+end
+
+--- Returns true if the service has turned the probe's last request down, and so accepts connections.
+---@param seen Observed
+---@return boolean
+function replies.is_error(seen)
+    return replies.MEANINGS[seen.reply].error == true
+end
+
+return replies
