@@ -54,4 +54,26 @@ return policy {
 
     -- Conditions on every transition. A silent server whose service still answers another node gets 45 s to return.
     only_if = { witness = witness_delay(45) },
+
+    -- Baton's guesses that a move or a repair would not help; see baton-holds(7). While clients are down, each ends
+    -- after this time at the latest. In your policy, `false` drops one, and a guard ends it as soon as that is true.
+    holds = {
+        common_fault   = "45m", -- the same check has failed on the other node too
+        outside_cause  = "45m", -- DNS, a lookup table, a milter, a firewall or a full disk is to blame
+        shared_outage  = "45m", -- the share is full, or a requirement has just failed on all nodes
+        client_path    = "45m", -- only the floating address fails
+        no_link        = "45m", -- the node's link to the clients is down
+        cut_off        = "45m", -- the controller may have lost its own network
+        unavailable    = "45m", -- the service says that it is unavailable
+        same_fault     = "45m", -- this fault has had its restart and its moves
+        fresh_probe    = "10m", -- the active node may have recovered
+        failed_starts  = "10m", -- a start on the target has just failed
+        way_back       = "10m", -- a failed move first returns to the old node
+        -- These stand only while clients are served:
+        open_sessions  = true,  -- the service is full, but answers its open sessions
+        unrepaired     = true,  -- the service has failed on the target
+        slow_storage   = true,  -- the target's disk or share is slow
+        frequent_moves = true,  -- there were three failovers within a day
+        planned_pause  = true,  -- the last planned move was not long ago
+    },
 }

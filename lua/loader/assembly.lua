@@ -7,7 +7,7 @@ local fence_levels   = require "fence_levels"
 local guard_text     = require "guard_text"
 local guards         = require "guards"
 local health         = require "health"
-local move_checks    = require "move_checks"
+local holds          = require "holds"
 local probe_list     = require "probe_list"
 local repairs        = require "repairs"
 local replies        = require "replies"
@@ -60,7 +60,7 @@ end
 
 -- Adds to each transition its text, the runtime's checks, and the default policy's guard for the case of an error.
 local function complete_transitions(list, transitions, only_if)
-    local checks, delay = move_checks.make(list), list.settings.fail_after
+    local checks, delay = holds.make_move_checks(list), list.settings.fail_after
     for _, t in ipairs(transitions) do
         local reason = t.when
         t.when = conditions.apply(reason, t.only_if, only_if)

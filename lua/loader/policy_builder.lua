@@ -15,7 +15,7 @@ local policy_builder = {}
 
 -- The modules that only build the policy. Each group has its own copy of their code.
 local BUILDERS = { "assembly", "comparison", "conditions", "default_health", "entry_merge", "fence_levels",
-    "guard_syntax", "limits", "move_checks", "policy_merge", "port_probes", "preflight", "probe_list", "probes",
+    "guard_syntax", "holds", "limits", "policy_merge", "port_probes", "preflight", "probe_list", "probes",
     "repairs", "requirements", "resource_merge", "transition_checks" }
 
 -- The modules that a task may require, when no file can be read any more. A function of the policy may require json.
@@ -26,7 +26,7 @@ local NEEDED_LATER = { "futility", "housekeeping", "node_report", "removal", "se
 local LIST_PRIMITIVES = { "isolate", "get_condition", "explain_condition", "get_report", "get_boot", "is_as_expected",
     "is_switched_on_by_others", "operation_on", "report_sighting", "report_recovery", "report_shutdown", "report_hook",
     "take_hook_retry", "probe_stub", "keep_off", "other_groups_on", "has_busy_server", "has_reached_address",
-    "set_mail_queue", "get_machine", "get_confirmation", "set_early_work" }
+    "set_mail_queue", "get_machine", "get_confirmation", "set_early_work", "is_hold_lifted" }
 local RECORD_PRIMITIVES = { "read_start_record", "write_start_record", "is_start_record_durable", "read_observations",
     "write_observations", "hash", "digest", "note", "set_pending", "set_data_finding" }
 

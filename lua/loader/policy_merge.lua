@@ -11,8 +11,8 @@ local transition_checks = require "transition_checks"
 local policy_merge = {}
 
 local KEYS = { "extends", "resources", "requires", "probes", "health", "remediation", "transitions", "only_if",
-    "checks", "cluster", "init", "migrate", "clean" }
-local NAMED_PARTS = { "probes", "requires", "remediation", "transitions", "checks" }
+    "holds", "checks", "cluster", "init", "migrate", "clean" }
+local NAMED_PARTS = { "probes", "requires", "remediation", "transitions", "holds", "checks" }
 
 -- Hints for keys that a new user is likely to write by mistake.
 local ADVICE = {
@@ -172,6 +172,28 @@ local function merge_probes(source, spec, key, inherited, removals)
     return tables.fill(own, inherited)
 end
 
+-- Returns the merged `holds`. The host checks their names and times.
+---@param source PolicySource
+---@param spec table
+---@param inherited table
+---@return table
+local function merge_holds(source, spec, inherited)
+    if spec.holds == false then
+        source.refuse(spec, "holds = false is unclear: drop each hold by its name, with holds = { NAME = false }")
+    end
+    local own = source.copy(spec.holds or {})
+    for name, value in pairs(own) do
+        if value == true then
+            own[name] = inherited[name] or true
+        elseif type(value) == "function" then
+            conditions.check_guard(source, own, name, value)
+        elseif type(value) == "table" then
+            source.refuse(own, ("holds: %s must be false, a time such as \"10m\", or a guard"):format(name))
+        end
+    end
+    return tables.fill(own, inherited)
+end
+
 -- Returns "file:line" of a key of the policy, without the directory. Only tables and functions know their line.
 local function locate_key(core, spec, key, text)
     local file, first = core.where(spec):match "([^/]*):(%d+)$"
@@ -219,6 +241,7 @@ function policy_merge.extend(core, spec, base_value, text)
         spec[key] = entry_merge.merge(source, key, spec[key], inherited[key] or {})
     end
     spec.only_if = conditions.merge(source, inherited.only_if, spec)
+    spec.holds = merge_holds(source, spec, inherited.holds or {})
     spec.resources = tables.join(inherited.resources or {}, { spec.resources })
     tables.fill(spec, inherited)
     transition_checks.run(source, spec, inherited.transitions or {})

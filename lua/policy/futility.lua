@@ -20,8 +20,11 @@ local function is_failing(observed)
     return observed.failed or observed.last == "failed"
 end
 
--- A brief loss of the network fails all probes. The login or a status check may be the first to get an answer again.
-local function explain_lost_contact(list, node)
+--- A brief loss of the network fails all probes. The login or a status check may be the first to get an answer again.
+---@param list ResourceList
+---@param node Node
+---@return string?
+function futility.explain_lost_contact(list, node)
     local login = list.login and node[list.login]
     if not login or login.unknown then
         return nil
@@ -174,8 +177,12 @@ local function has_broken_service(list, node)
     return false
 end
 
--- With `target`, a share does not count if that node has found room on it since, as under a quota for each client.
-local function explain_full_share(list, node, target)
+--- With `target`, a share does not count if that node has found room on it since, as under a quota for each client.
+---@param list ResourceList
+---@param node Node
+---@param target? Node
+---@return string?
+function futility.explain_full_share(list, node, target)
     if not node.running or has_broken_service(list, node) then
         return nil
     end
@@ -189,8 +196,11 @@ local function explain_full_share(list, node, target)
     return nil
 end
 
--- A mail server reports a full disk long before the disk probe has failed.
-local function explain_full_disk(list, node)
+--- A mail server reports a full disk long before the disk probe has failed.
+---@param list ResourceList
+---@param node Node
+---@return string?
+function futility.explain_full_disk(list, node)
     for name, p in pairs(list.probes) do
         if p.kind == "smtp" and node[name].reply == "no_storage" then
             return "a restart frees no disk space"
@@ -199,8 +209,11 @@ local function explain_full_disk(list, node)
     return nil
 end
 
--- Such a probe has failed only because another node answers better.
-local function explain_unavailable(list, node)
+--- Such a probe has failed only because another node answers better.
+---@param list ResourceList
+---@param node Node
+---@return string?
+function futility.explain_unavailable(list, node)
     local why
     for _, name in ipairs(node.failed_probes) do
         if node[name].reply == "unavailable" then
@@ -283,17 +296,26 @@ local function explain_requirement(list, node, names)
     return nil
 end
 
---- Explains why no repair of the active node's resources would help: a requirement fails, or the service is recovering
---- from an outage. A resource that is stopped can't recover by itself.
+---@param list ResourceList
+---@param node Node
+---@return string?
+function futility.explain_any_requirement(list, node)
+    return explain_requirement(list, node, list.required)
+end
+
+---@param list ResourceList
+---@param node Node
+---@return string?
+function futility.explain_shared_requirement(list, node)
+    return explain_requirement(list, node, list.shared_requirements)
+end
+
+--- Explains that the service is recovering from an outage. A resource that is stopped can't recover by itself.
 ---@param list ResourceList
 ---@param node Node
 ---@return string? why
 ---@return number? seconds  until the recovery ends
-function futility.explain_repair(list, node)
-    local why = explain_requirement(list, node, list.required)
-    if why then
-        return why
-    end
+function futility.explain_recovery(list, node)
     local broken = list:find_broken_resource(node)
     if broken and list:get_state(node, broken) == "stopped" then
         return nil
@@ -301,21 +323,20 @@ function futility.explain_repair(list, node)
     return futility.find_outage(list)
 end
 
---- Explains why no restart on the node would help.
----@param list ResourceList
 ---@param node Node
 ---@return string?
-function futility.explain_restart(list, node)
+function futility.explain_silence(_, node)
     if node.silent ~= false or node.running == nil then
         return node.name .. " can't be reached"
     end
-    local why = explain_requirement(list, node, list.shared_requirements) or explain_full_share(list, node)
-    if why or list:find_broken_resource(node) then
-        return why
-    end
-    return futility.explain_lost_link(list, node) or explain_full_disk(list, node) or explain_lost_contact(list, node)
-        or explain_unavailable(list, node) or not has_broken_service(list, node) and outside_causes.explain(list, node)
-        or nil
+    return nil
+end
+
+---@param list ResourceList
+---@param node Node
+---@return string?
+function futility.explain_outside_cause(list, node)
+    return not has_broken_service(list, node) and outside_causes.explain(list, node) or nil
 end
 
 -- A service that has started without its backend may need a restart after the backend's return. One that has worked
@@ -331,7 +352,8 @@ end
 ---@param node Node
 ---@param i integer  the service's index in `list.judged`
 ---@param name string  the probe's name
----@return string?
+---@return string? why
+---@return string? hold  its name
 function futility.explain_service_restart(list, node, i, name)
     local function fails_alike(observed, other)
         local is_answer = replies.is_error(observed) or observed.latency < replies.HANG
@@ -343,17 +365,17 @@ function futility.explain_service_restart(list, node, i, name)
         and (node.owns_group or is_standby_overdue(list, node, i, name))
     local failed, conflict = futility.drop_conflict_failures(list, node, { name })
     if #failed == 0 then
-        return conflict
+        return conflict, "client_path"
     elseif misses_address(list, node, name) then
-        return node.name .. " lacks the floating address"
+        return node.name .. " lacks the floating address", "requirement"
     elseif not is_overdue and is_true_everywhere(name, fails_alike) then
-        return ("%s fails on all servers alike, so a restart would not help"):format(name)
+        return ("%s fails on all servers alike, so a restart would not help"):format(name), "common_fault"
     elseif node[name].latency >= replies.HANG then -- The service may be waiting for the file server.
-        return (futility.find_outage(list, list.shared_requirements))
+        return futility.find_outage(list, list.shared_requirements), "shared_outage"
     elseif node[name].reply == "no_storage" then
-        return explain_full_disk(list, node)
+        return futility.explain_full_disk(list, node), "outside_cause"
     end
-    return explain_unavailable(list, node)
+    return futility.explain_unavailable(list, node), "unavailable"
 end
 
 -- Moves -------------------------------------------------------------------------------------------------------
@@ -369,8 +391,8 @@ end
 ---@return string? why
 ---@return number? seconds  until the recovery from an outage ends
 function futility.explain_move(list, active, target)
-    local why, seconds = futility.find_outage(list)
-    why = why or explain_full_share(list, active, target)
+    local why, seconds = futility.find_outage(list, list.shared_requirements)
+    why = why or futility.explain_full_share(list, active, target)
     if why then
         return why, seconds
     end
@@ -410,38 +432,65 @@ local function split_failures(list, node)
     return failing, passing
 end
 
---- Explains why a failover would not cure what has failed on the active node.
+--- The probes of what all nodes use, and those that connect as clients do.
+---@alias FailoverProbes { shared: string[], client_path: table<string, true> }
+
+---@param list ResourceList
+---@param target Node
+---@return string?
+function futility.explain_target_link(list, _, target)
+    local lost_link = futility.explain_lost_link(list, target)
+    return lost_link and lost_link .. ": a move would not help"
+end
+
+---@param list ResourceList
+---@param active Node
+---@return string?
+function futility.explain_recovered(list, active)
+    if has_broken_service(list, active) then
+        return nil
+    end
+    local failing, passing = split_failures(list, active)
+    if passing and #failing == 0 then
+        return ("%s may have recovered: the last %s probe did not fail"):format(active.name, passing)
+    end
+    return futility.explain_lost_contact(list, active)
+end
+
 ---@param list ResourceList
 ---@param active Node
 ---@param target Node
----@param probes { shared: string[], client_path: table<string, true> }  the probes of what all nodes use, and those
----   that connect as clients do
 ---@return string?
-function futility.explain_failover(list, active, target, probes)
-    local lost_link = futility.explain_lost_link(list, target)
-    if lost_link then
-        return lost_link .. ": a move would not help"
-    end
-    local failing, passing = split_failures(list, active)
-    local failed, conflict = futility.drop_conflict_failures(list, active, failing)
-    local is_broken = has_broken_service(list, active)
-    local doubt = explain_lost_contact(list, active)
-    if passing and #failing == 0 then
-        doubt = ("%s may have recovered: the last %s probe did not fail"):format(active.name, passing)
-    end
-    doubt = doubt or outside_causes.explain_move(list, active, target)
-    if doubt and not is_broken then
-        return doubt
-    end
-    local own = tables.find(list.own, function(name) return tables.contains(failed, name) end)
+function futility.explain_shared_cause(list, active, target)
+    return not has_broken_service(list, active) and outside_causes.explain_move(list, active, target) or nil
+end
+
+-- Returns the probes that speak against the active node, whether one of them tests a resource, and a conflict of
+-- addresses that explains the others.
+---@param list ResourceList
+---@param active Node
+---@return string[], boolean, string?
+local function list_failures(list, active)
+    local failed, conflict = futility.drop_conflict_failures(list, active, (split_failures(list, active)))
+    return failed, tables.find(list.own, function(name) return tables.contains(failed, name) end) ~= nil, conflict
+end
+
+--- Explains that what has failed on the active node fails on the target too, or may do so.
+---@param list ResourceList
+---@param active Node
+---@param target Node
+---@param probes FailoverProbes
+---@return string?
+function futility.explain_common_fault(list, active, target, probes)
+    local failed, has_own = list_failures(list, active)
     -- If a probe keeps failing on the target, that node becomes unhealthy, or the failure counts as common.
     local spreading = tables.find(failed, function(name) return target[name].ok and target[name].last == "failed" end)
     if spreading and not list:find_broken_resource(active) then
         return format_failure_on_target(spreading, target)
-    elseif own then
+    elseif has_own then
         return nil
     end
-    local has_other_failure = is_broken or #failed > 1
+    local has_other_failure = has_broken_service(list, active) or #failed > 1
     for _, name in ipairs(probes.shared) do
         local why = active[name].failed and explain_shared_probe(active, target, name)
         local is_tolerated = why and has_other_failure and target.healthy and target[name].failed
@@ -449,7 +498,17 @@ function futility.explain_failover(list, active, target, probes)
             return why
         end
     end
-    if is_broken or tables.find(failed, function(name) return not probes.client_path[name] end) then
+    return nil
+end
+
+---@param list ResourceList
+---@param active Node
+---@param probes FailoverProbes
+---@return string?
+function futility.explain_client_path(list, active, _, probes)
+    local failed, has_own, conflict = list_failures(list, active)
+    local has_other = tables.find(failed, function(name) return not probes.client_path[name] end)
+    if has_own or has_other or has_broken_service(list, active) then
         return nil
     elseif #failed > 0 then
         return ("only the clients' path to %s fails, and a move would not help"):format(active.name)

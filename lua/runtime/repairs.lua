@@ -3,7 +3,7 @@
 local conditions      = require "conditions"
 local default_health  = require "default_health"
 local futility        = require "futility"
-local guards          = require "guards"
+local holds           = require "holds"
 local remote          = require "remote"
 local resource        = require "resource"
 local resource_steps  = require "resource_steps"
@@ -51,15 +51,11 @@ local function make_restart(list, spec)
         if not why then
             return false, "nothing to restart"
         end
-        local obstacle = futility.explain_restart(list, node)
-        if obstacle then
-            return false, ("%s, but %s"):format(why, obstacle)
-        end
         return true, why
     end
     return {
         on = "active", attempts = spec.attempts, within = spec.within, when = spec.when or is_due,
-        name = "restart in place", run = "restart", deadline = spec.deadline,
+        name = "restart in place", run = "restart", deadline = spec.deadline, helps = not spec.when and holds.RESTART,
     }
 end
 
@@ -210,20 +206,6 @@ local function is_unhealthy(node)
     return node.healthy == false, node.health_why
 end
 
--- Wraps a remediation's condition, so that it is false on the active node while no repair would help.
-local function unless_futile(list, when)
-    return function(node, ...)
-        local wanted, why, again = when(node, ...)
-        if wanted == true and node.owns_group then
-            local obstacle, seconds = futility.explain_repair(list, node)
-            if obstacle then
-                return false, obstacle, seconds
-            end
-        end
-        return wanted, why, again
-    end
-end
-
 --- Returns the remediations in the form that the host reads. Those of the runtime follow the policy's: they start what
 --- is configured and stopped, and never restart or move anything.
 ---@param list ResourceList
@@ -255,9 +237,8 @@ function repairs.build(list, wanted)
     end
     table.insert(items, make_added_start(list))
     for _, item in ipairs(items) do
-        if type(item.when) == "function" and not item.requirement and list.required[1] then
-            item.when = unless_futile(list, guards.all(item.when))
-        end
+        local tests = tables.join(item.helps or {}, not item.requirement and list.required[1] and holds.REPAIR or {})
+        item.helps = holds.make_repair_check(list, tests)
     end
     return items
 end

@@ -2,6 +2,7 @@
 
 local default_health = require "default_health"
 local futility       = require "futility"
+local holds          = require "holds"
 local replies        = require "replies"
 local resource       = require "resource"
 local start_probes   = require "start_probes"
@@ -43,30 +44,39 @@ local function restart_service(list, i, node)
     return start_service(list, i, node)
 end
 
--- Describes a failing probe that a restart may cure. Otherwise returns nil, and why no restart would.
+-- Describes a failing probe that a restart may cure. Otherwise returns nil, and the hold of that restart.
 local function explain_failed_probe(list, node, i)
     local name = find_failing_probe(list, i, node)
     if not name then
         return nil
     end
-    local obstacle = futility.explain_service_restart(list, node, i, name)
-    if obstacle then
-        return nil, obstacle
+    local obstacle, hold = futility.explain_service_restart(list, node, i, name)
+    if obstacle and not list.host.is_hold_lifted(hold) then
+        return nil, { name = hold, why = obstacle }
     end
     return ("%s failed: %s"):format(name, node[name].detail)
 end
 
--- Returns the index of the first service that needs a restart and is not in the set `skipped`, and the reason.
+-- Returns the index of the first service that needs a restart and is not in the set `skipped`, and the reason. Otherwise
+-- returns nil, and the reason and name of a hold, if one keeps a restart back.
 local function find_restart(list, node, skipped)
-    local obstacle
+    local held
     for i = #list + 1, #list.judged do
-        local why, why_not = list:explain_restart(node, i, explain_failed_probe)
+        local why, hold = list:explain_restart(node, i, explain_failed_probe)
         if why and not skipped[i] then
             return i, why
         end
-        obstacle = obstacle or why or why_not
+        held = held or hold
     end
-    return nil, obstacle
+    return nil, held and held.why, held and held.name
+end
+
+---@param list ResourceList
+---@param node Node
+---@return string? why, nil seconds, string? name
+local function explain_hold(list, node)
+    local i, why, name = find_restart(list, node, {})
+    return not i and why or nil, nil, name
 end
 
 -- Runs the failed port probe of a running service again, since the cause may be gone. A probe that was slow to fail is
@@ -153,19 +163,11 @@ function service_repairs.make_restart(list, spec)
         if node.owns_group ~= is_for_owner then
             return false, "nothing to restart"
         end
-        local is_needed, why = find_restart(list, node, {})
+        local _, why = find_restart(list, node, {})
         if is_service and not why then
             why = explain_own_fault(node)
-            is_needed = why ~= nil
         end
-        if not is_needed then
-            return false, why or "nothing to restart"
-        end
-        local obstacle = futility.explain_restart(list, node)
-        if obstacle then
-            return false, ("%s, but %s"):format(why, obstacle)
-        end
-        return true, why
+        return why ~= nil, why or "nothing to restart"
     end
     local function run(node)
         local has_other_cause = spec.when or explain_own_fault(node)
@@ -174,13 +176,13 @@ function service_repairs.make_restart(list, spec)
         end
         return restart_failed(list, node)
     end
-    local when = is_due
+    local when, tests = is_due, tables.join({ { false, explain_hold } }, holds.RESTART)
     if is_service and spec.when then
-        when = spec.when
+        when, tests = spec.when, {}
     end
     return {
         on = spec.standby and "any" or "active", attempts = spec.attempts, within = spec.within, requirement = true,
-        when = when,
+        when = when, helps = tests,
         run = action { name = "restart in place", deadline = spec.deadline or get_deadline(list), run = run },
     }
 end

@@ -42,19 +42,4 @@ function slow_write.retry(p, request, node)
     return true, table.concat({ "writes are slow", mount }, "; "), remote.TIMED_OUT, "slow"
 end
 
---- Explains why a planned move waits: the target's disk or share is slow, and the active node's is not.
----@param list ResourceList
----@param active Node
----@param target Node
----@return string?
-function slow_write.explain_move(list, active, target)
-    local function is_slow(observed) return observed.reply == "slow" end
-    for name, p in pairs(list.probes) do
-        if slow_write.applies(p) and is_slow(target[name]) and not is_slow(active[name]) then
-            return ("the %s of %s is slow"):format(name, target.name)
-        end
-    end
-    return nil
-end
-
 return slow_write

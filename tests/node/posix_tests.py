@@ -575,4 +575,7 @@ subprocess.run(['sh', '-ec', '''mount -t tmpfs -o mode=755 none /run; mount -t t
     mkdir /run/dash /run/bash /run/busybox; ln -s /bin/dash /run/dash/sh; ln -s /bin/bash /run/bash/sh
     busybox --install -s /run/busybox
     ip link set lo up; ip link add baton-a up type veth peer name baton-b'''], check=True)
-run_tests(dict(globals()), ['dash', 'bash', 'busybox'] if 'BATON_TEST_ALL' in os.environ else ['dash'])
+# Some tests give BusyBox the programs in /usr/bin. No system combines it with uutils and sudo-rs.
+has_uutils = b'uutils' in subprocess.run(['env', '--version'], capture_output=True).stdout
+shells = ['dash', 'bash'] if has_uutils else ['dash', 'bash', 'busybox']
+run_tests(dict(globals()), shells if 'BATON_TEST_ALL' in os.environ else ['dash'])

@@ -186,7 +186,9 @@ local function make_failover_guard(host, shared)
         probes = setmetatable({}, { __index = function() return {} end }) }
     return function(target, group)
         local probes = { shared = shared, client_path = {} }
-        local why = host.require "futility".explain_failover(list, group.active_node, target, probes)
+        local futility = host.require "futility"
+        local why = futility.explain_recovered(list, group.active_node)
+            or futility.explain_common_fault(list, group.active_node, target, probes)
         return why == nil, why
     end
 end

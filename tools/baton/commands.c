@@ -167,7 +167,7 @@ const struct command commands[] = {
      "  baton policy check mail.lua\n"
      "  baton policy check postfix-floating-ip.lua --set standby=cold\n"
      "  baton policy check mail.lua --config /etc/baton/baton.xml\n"},
-    {"fsm", "[--conditions | --decisions | --format text|dot|svg]", 0, 0, command_fsm,
+    {"fsm", "[--conditions | --decisions | --holds | --format text|dot|svg]", 0, 0, command_fsm,
      "list the possible states of nodes and resources", "Needs no batond.\n",
      "  baton fsm\n"
      "  baton fsm --decisions\n"

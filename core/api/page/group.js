@@ -169,6 +169,7 @@ function render_transition_reasons(group) {
         return el("li", null, create_icon(wants ? "move" : "idle"), el("span", null,
             el("b", null, `${why.node} ${why.to === "FailingBack" ? "takes it back" : "takes over"}: ${wants ? "yes" : "no"}. `),
             why.reason, ".", why.illegal && !group.blocked && ` Not allowed now: ${strip_advice(why.illegal)}.`,
+            why.hold && el("span.soft", null, ` Hold: ${why.hold}.`),
             why.again_in_ms != null && el("span.soft", null, ` Checked again in ${why.again_in_text}.`)));
     })), el("p.detail", null, describe_unavailable_commands(group)));
 }

@@ -1,6 +1,7 @@
 #include "api/status/fsm_json.h"
 
 #include "engine/fsm/fsm.h"
+#include "engine/group/hold.h"
 #include "engine/group/knowledge/health/condition.h"
 #include "engine/group/tables/decision.h"
 
@@ -99,6 +100,29 @@ json_t *fsm_json_conditions(void)
                        "{s:i,s:s,s:s,s:s,s:s?}", "id", (int)rows[i].id, "name", rows[i].name, "if",
                        rows[i].when, "condition", condition_name(rows[i].condition), "until",
                        rows[i].until));
+    }
+    return json_pack("{s:o}", "rows", array);
+}
+
+json_t *fsm_json_holds(void)
+{
+    json_t *array = json_array();
+
+    for (enum hold_name name = HOLD_NONE + 1; name < HOLDS; name++) {
+        const struct hold_row *row = holds_get_row(name);
+        json_auto_t *kinds = json_array();
+
+        for (int i = 0; i < HOLD_KINDS; i++) {
+            if ((row->applies_to >> i & 1) != 0) {
+                json_array_append_new(
+                    kinds, json_string(holds_kind_name((enum hold_kind)(1 << i))));
+            }
+        }
+        json_array_append_new(
+            array,
+            json_pack(
+                "{s:s,s:s,s:O,s:s,s:s}", "name", row->name, "class", holds_class_name(row->class),
+                "applies_to", kinds, "if", row->meaning, "advice", row->advice));
     }
     return json_pack("{s:o}", "rows", array);
 }

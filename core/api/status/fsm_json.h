@@ -15,3 +15,4 @@ json_t *fsm_json_decisions(void);
 
 /* Returns the condition table: {"rows": [{"id", "name", "if", "condition", "until"}]}. */
 json_t *fsm_json_conditions(void);
+json_t *fsm_json_holds(void);

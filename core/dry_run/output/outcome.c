@@ -54,23 +54,6 @@ static void read_timeline(const struct run *run, struct outcome *outcome)
     outcome->outage_ms += outcome->serves == NULL ? run_now_ms(run) - since_ms : 0;
 }
 
-/* Appends why the runtime or the engine refuses a failover that the policy wants. */
-static bool explain_objection(const struct controller *controller, struct text_buffer *out)
-{
-    struct group_verdict verdict[GROUP_NODES_MAX];
-    int count = controller_get_verdicts(controller, verdict, GROUP_NODES_MAX);
-
-    for (int i = 0; i < count && i < GROUP_NODES_MAX; i++) {
-        if (verdict[i].to == FSM_FAILING_OVER && verdict[i].legal[0] != '\0') {
-            const char *last = strrchr(verdict[i].legal, ';'); /* the most general of several */
-
-            text_append(out, "%s", last != NULL ? last + 1 + (last[1] == ' ') : verdict[i].legal);
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool explain_failed_start(const struct controller *controller, struct text_buffer *out)
 {
     const struct group *g = controller_group(controller);
@@ -101,11 +84,13 @@ static const char *explain_unfenced(const struct group *g)
 }
 
 /* Writes the clause that follows "still DOWN, because". */
-static void explain_outage(const struct controller *controller, struct text_buffer *out)
+static void explain_outage(const struct outcome *outcome, struct text_buffer *out)
 {
+    const struct controller *controller = outcome->controller;
     const struct group *g = controller != NULL ? controller_group(controller) : NULL;
     struct controller_service service;
-    char guard[2 * GROUP_TEXT_MAX];
+    struct hold hold;
+    char held[CONTROLLER_HOLD_TEXT_MAX] = "";
 
     if (g == NULL) {
         text_append(out, "batond is not running");
@@ -116,14 +101,21 @@ static void explain_outage(const struct controller *controller, struct text_buff
         return;
     }
     controller_assess_service(controller, &service);
+    if (controller_find_hold(controller, &hold) &&
+        (hold.kind & (HOLD_FAILBACK | HOLD_PLANNED)) == 0) {
+        controller_format_hold(
+            controller, &hold, world_now_ms(outcome->world) - outcome->played_ms, held);
+    }
     if (g->blocked == GROUP_BLOCKED_UNCONFIRMED) {
         text_append(
             out, "%s is not confirmed stopped, and %s", group_node_name(g, g->blocked_node),
             explain_unfenced(g));
     } else if (g->blocked != GROUP_BLOCKED_NONE) {
         text_append(out, "the group is blocked: %s", g->blocked_why);
-    } else if (controller_explain_refusal(controller, guard, sizeof guard)) {
-        text_append(out, "the policy allows no failover: %s", guard);
+    } else if (held[0] != '\0' && hold.name == HOLD_GUARD) {
+        text_append(out, "the policy allows no failover (hold guard): %s", hold.why);
+    } else if (held[0] != '\0' && holds_get_row(hold.name)->class == HOLD_JUDGEMENT) {
+        text_append(out, "%s", held);
     } else if (explain_failed_start(controller, out)) {
         text_append(out, "; Baton keeps trying");
     } else if (group_is_busy(g)) {
@@ -132,7 +124,9 @@ static void explain_outage(const struct controller *controller, struct text_buff
         text_append(out, "no probe notices the fault (your own commands are assumed to pass)");
     } else if (g->owner >= 0 && is_overruled(g, g->owner)) {
         text_append(out, "the policy calls %s healthy: %s", g->node[g->owner].name, service.why);
-    } else if (!explain_objection(controller, out)) {
+    } else if (held[0] != '\0') {
+        text_append(out, "%s", held);
+    } else {
         text_append(out, "no node can take over: %s", service.why);
     }
 }
@@ -190,7 +184,7 @@ static void describe_down(struct outcome *outcome)
     size_t len;
 
     if (controller == NULL || !explain_wait(outcome, &out)) {
-        explain_outage(controller, &out);
+        explain_outage(outcome, &out);
         outcome->needs_person = controller == NULL || !controller_is_busy(controller) ||
                                 controller_group(controller)->blocked != GROUP_BLOCKED_NONE;
     }

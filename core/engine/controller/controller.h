@@ -304,14 +304,17 @@ void controller_check_readiness(struct controller *controller);
 /* Sets the period of one round of readiness checks, and restarts the checks if it has changed. */
 void controller_set_readiness_period(struct controller *controller, int64_t ready_every_ms);
 
-/* Returns a failback or planned move that waits for a readiness check, or NULL. */
-const struct group_verdict *controller_find_held_move(const struct controller *controller);
 /* Copies at most `max` results of the guards, and returns their total number. */
 int controller_get_verdicts(
     const struct controller *controller, struct group_verdict *why, int max);
 
-/* Returns true if the service is down, and only the policy keeps a healthy node from taking over.
- * `text` then names the guard and its reason. A guard may delay a failover by CONTROLLER_REFUSAL_MS
- * without counting as a refusal. */
-#define CONTROLLER_REFUSAL_MS 30000
-bool controller_explain_refusal(const struct controller *controller, char *text, size_t size);
+#define CONTROLLER_REFUSAL_MS 30000 /* for so long, a guard may delay a failover and be no hold */
+constexpr size_t CONTROLLER_HOLD_TEXT_MAX = 3 * GROUP_TEXT_MAX;
+
+/* Finds the hold that stands against the most urgent action that the policy wants: a failover, a
+ * repair of the active node, or a planned move. All outputs show this one. */
+bool controller_find_hold(const struct controller *controller, struct hold *hold);
+/* Writes a sentence without its full stop. The hold's time counts from `now_ms`. */
+void controller_format_hold(
+    const struct controller *controller, const struct hold *hold, int64_t now_ms,
+    char text[CONTROLLER_HOLD_TEXT_MAX]);

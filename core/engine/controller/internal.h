@@ -110,6 +110,12 @@ struct schedule_slot {
     enum group_outcome journaled_outcome;
 };
 
+/* How long a judgement hold has stood in this outage; see hold_clock.c. */
+struct hold_clock {
+    int64_t since_ms, seen_ms; /* 0: it does not stand */
+    bool is_logged;
+};
+
 /* The housekeeping of one node. */
 struct housekeeping {
     struct controller *controller;
@@ -393,6 +399,14 @@ struct controller {
     int64_t wake_ms, again_ms;
     struct group_verdict *why; /* results of the policy's guards, per node and transition */
     int n_why;
+    struct {
+        struct hold repair;       /* of the first repair of the owner that the policy wants */
+        struct hold_clock *clock; /* by enum hold_name; nullptr while none runs */
+        int64_t moved_ms;         /* the group's, when the clocks were last reset */
+        int moves;                /* in this outage, after a hold had ended */
+        uint64_t lifted;
+        uint64_t replaced; /* by a guard of the policy that has no error */
+    } holds;
     bool refusal_reported; /* in this outage, the alarm has named the guard that forbids a move */
 };
 
@@ -497,6 +511,10 @@ void node_events_update(struct schedule_slot *slot); /* after a status check wit
 void carrier_track_status(struct controller *c, int node); /* likewise */
 /* Takes the outcome of probe.carrier before the group does. */
 void carrier_track_probe(struct schedule_slot *slot, enum group_outcome outcome);
+
+/* hold_clock.c: before and after the policy's repairs and guards are evaluated */
+void hold_clock_lift(struct controller *c);
+void hold_clock_advance(struct controller *c);
 
 /* ping_watch.c */
 void ping_watch_reset(struct controller *c); /* ends all its work; needed before any other call */
@@ -624,7 +642,7 @@ enum baton_err drill_check_supported(const struct controller *c, struct baton_er
 
 /* Checks that a drill can start now, and sets `standby` to its target. */
 enum baton_err drill_check_preconditions(
-    const struct controller *c, int *standby, struct baton_error *error);
+    const struct controller *c, bool is_scheduled, int *standby, struct baton_error *error);
 
 /* drill_observe.c: does nothing without the built-in readiness checks. */
 

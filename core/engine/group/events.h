@@ -70,6 +70,8 @@ struct group_step_ref {
     int attempt;
 };
 
+struct hold;
+
 struct group_event {
     enum group_event_kind kind;
     int64_t now_ms;
@@ -79,7 +81,8 @@ struct group_event {
     unsigned local_data; /* bit set of nodes on which the service keeps data that does not move */
     unsigned local_mail; /* bit set of nodes where a stop of the service could strand queued mail */
     int64_t recovery_ms; /* end of the recovery from a requirement's outage on all nodes; 0: none */
-    int shutdown_node;   /* its note on the share says that it has stopped all resources ... */
+    uint64_t lifted_holds; /* a bit set by enum hold_name: the judgement holds that have ended */
+    int shutdown_node;     /* its note on the share says that it has stopped all resources ... */
     const char *shutdown_boot; /* ... at the end of this boot; NULL: there is no such note */
     /* For each node: its server's answers to the other groups, and to this group's commands. NULL:
      * no news. */
@@ -116,11 +119,13 @@ struct group_event {
         struct {
             int node, transition;
             const char *why;
+            struct hold *hold; /* gets the reason of a refusal; may be nullptr */
         } propose;
         unsigned guards[GROUP_NODES_MAX]; /* for each node, the transitions whose guards are true */
         struct {
             int node, remediation;
             const char *why;
+            struct hold *hold; /* likewise */
         } remediation;
         struct {
             int64_t seq;

@@ -40,6 +40,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "engine/group/events.h"
+#include "engine/group/hold.h"
 #include "engine/group/tables/decision.h"
 
 /* Creates a group in its start-up phase, with all nodes in state Unknown. The setup's site must
@@ -102,10 +103,22 @@ enum baton_err group_check_reload(const struct group *group, struct baton_error 
 enum baton_err group_set_rules(
     struct group *group, const struct group_rules *rules, struct baton_error *error);
 
-/* Checks whether `node` may take over now by `event` (FSM_PROMOTE or FSM_RECLAIM). Returns
- * BATON_OK, or BATON_REFUSED with the reason. Changes nothing. */
-enum baton_err group_check_takeover(
-    const struct group *group, int node, int transition, struct baton_error *error);
+/* Returns true if the policy has dropped the hold, or its time is over. */
+static inline bool group_is_hold_lifted(const struct group *group, enum hold_name name)
+{
+    return ((group->rules.dropped_holds | group->lifted_holds) >> name & 1) != 0 &&
+           holds_get_row(name)->class == HOLD_JUDGEMENT;
+}
+
+/* Returns true while nothing is stopped, because a requirement has just failed on all nodes. */
+static inline bool group_is_recovering(const struct group *group)
+{
+    return group->now_ms < group->recovery_ms && !group_is_hold_lifted(group, HOLD_SHARED_OUTAGE);
+}
+
+/* Returns true if some node can be reached, and has what the service requires. */
+bool group_could_serve(const struct group *group);
+bool group_is_fit_for_drill(const struct group *group, int node);
 
 /* Returns true if the node's last start or repair did not cure the service, and the failed check
  * has not passed there since. The reason is in the node's `standing.kept.why`. */
@@ -140,24 +153,15 @@ struct group_verdict {
     int node;
     enum fsm_state from, to;
     enum group_answer answer; /* result of the transition's guard */
-    bool awaits_readiness;    /* a readiness check has overruled the guard */
     int64_t again_ms;
-    char why[GROUP_TEXT_MAX];   /* the reason that the transition's guard gave */
-    char legal[GROUP_TEXT_MAX]; /* why the engine refused the move, or "" */
+    char why[GROUP_TEXT_MAX]; /* the reason that the transition's guard gave */
+    struct hold hold;         /* what has refused the move, or overruled the guard */
 };
 
-/* What stands against a move, and only the controller can find out. NULL and false: nothing. */
-struct group_obstacles {
-    const char *reason_to_leave; /* the policy has or may have one for the target */
-    const char *failed_check;    /* the target fails a readiness check that the owner does not */
-    bool is_unchecked;           /* the readiness checks have not run yet */
-    bool is_etcd_full;
-};
-
-/* Overrules or explains the result of a guard where the move would do harm. */
+/* Overrules or explains the result of a guard where the move would do harm. The request has
+ * `only_vetoes`. */
 void group_apply_vetoes(
-    const struct group *group, const struct group_obstacles *obstacles,
-    struct group_verdict *verdict);
+    const struct group *group, const struct hold_request *request, struct group_verdict *verdict);
 /* Lists the nodes in the order in which they are tried as the target of a move. */
 void group_order_targets(const struct group *group, int order[GROUP_NODES_MAX]);
 
@@ -171,10 +175,10 @@ const struct decision_row *group_current_decision(const struct group *group);
  * then get their turn before it is repeated. */
 bool group_is_repair_spent(const struct group *group, int node, int remediation);
 
-/* Checks whether `remediation` may run on `node`, before the policy is consulted. Returns
- * BATON_REFUSED with the reason if not. The decision table may still refuse the remediation. */
-enum baton_err group_check_remediation(
-    const struct group *group, int node, int remediation, struct baton_error *error);
+static inline bool group_may_repair(const struct group *group, int node, int remediation)
+{
+    return node == group->owner || group->rules.remediation[remediation].on_any;
+}
 
 /* Returns true if an external alarm requests that `node` take over by `event` (FSM_PROMOTE or
  * FSM_RECLAIM). Always false unless the policy lets alarms request moves. */
@@ -189,11 +193,6 @@ enum group_answer group_parse_alert_note(const char *name, bool *all);
 
 /* Returns the delay before a node is tried again after `fails` consecutive failed starts. */
 int64_t group_start_backoff_ms(int fails);
-
-/* Checks whether a move may begin. Returns BATON_REFUSED with the reason if the group is paused,
- * starting up, busy, or blocked by a fault, a split brain or (for the policy) a pending
- * approval. */
-enum baton_err group_check_move(const struct group *g, bool by_operator, struct baton_error *error);
 
 /* Returns the number of automatic failovers within the last 24 hours. */
 int group_count_recent_failovers(const struct group *group);

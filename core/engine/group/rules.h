@@ -154,7 +154,8 @@ struct group_rules {
     int n_probes;
     struct group_probe_rules probe[GROUP_PROBES_MAX];
     struct group_reply_rules reply[GROUP_REPLIES];
-    int start_attempts; /* attempts for a start that fails quickly; at least 1 */
+    uint64_t dropped_holds; /* a bit set by enum hold_name */
+    int start_attempts;     /* attempts for a start that fails quickly; at least 1 */
     int n_fences;
     /* fence levels, in the order they are tried */
     struct group_action_rules fence[GROUP_ACTIONS_MAX];

@@ -16,13 +16,14 @@ struct group_health {          /* state of one probe on one node */
     enum group_outcome last;   /* result of the probe's most recent run */
     bool resting;              /* the probe is inactive on this node in its current role */
     enum group_reply reply;    /* of the most recent run */
-    int run;                   /* number of consecutive probe results that equal `last` */
-    int64_t since_ms;          /* when the probe's status last changed */
-    int64_t seen_ms;           /* time of the probe's last result; 0 before the first */
-    int64_t passed_ms;         /* when the probe last passed; 0: never */
-    int64_t latency_us;        /* duration of the probe's most recent run */
-    double value;              /* for policies and people: a measurement, or the reply's code */
-    int64_t measured_ms;       /* time of `value`; 0: the probe has measured nothing yet */
+    enum group_reply passed_reply; /* of the most recent pass */
+    int run;                       /* number of consecutive probe results that equal `last` */
+    int64_t since_ms;              /* when the probe's status last changed */
+    int64_t seen_ms;               /* time of the probe's last result; 0 before the first */
+    int64_t passed_ms;             /* when the probe last passed; 0: never */
+    int64_t latency_us;            /* duration of the probe's most recent run */
+    double value;                  /* for policies and people: a measurement, or the reply's code */
+    int64_t measured_ms;           /* time of `value`; 0: the probe has measured nothing yet */
     char detail[GROUP_TEXT_MAX / 2];
 };
 
@@ -485,6 +486,7 @@ struct group {
     char blocked_why[GROUP_TEXT_MAX];
     int64_t blocked_since_ms;
     int blocked_node;      /* UNCONFIRMED: the node that may still run. ASK: the proposed target */
+    uint64_t lifted_holds; /* as of the last event */
     int64_t recovery_ms;   /* no stop before this time, after a prerequisite failed on all nodes */
     int64_t all_silent_ms; /* when no server has answered for the last time; 0: never */
     char fence_error[GROUP_TEXT_MAX]; /* why the last failed fence operation has failed */

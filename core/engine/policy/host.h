@@ -75,6 +75,7 @@ enum host_account {
     HOST_START,
     HOST_STOP,
     HOST_HEALTH,
+    HOST_HOLDS, /* the guards that replace holds */
     HOST_GUARDS,
     HOST_FENCES = HOST_GUARDS + GROUP_TRANSITIONS_MAX,
     HOST_WHENS = HOST_FENCES + GROUP_ACTIONS_MAX,
@@ -171,6 +172,7 @@ enum host_read_kind {  /* a field that a policy can read; from READ_STATUS on, a
     READ_WALL_SECOND,
     READ_WALL_MINUTE,
     READ_OPERATION,
+    READ_HOLDS,       /* the set of lifted holds */
     READ_SWITCHED_ON, /* see evidence_is_switched_on_by_others */
     READ_FAILED,      /* the set of the node's failed probes */
     READ_STATUS,      /* the probe's status, and whether the probe is inactive */
@@ -221,8 +223,10 @@ enum host_verdict {
     HOST_HEALTH_VERDICT = 0,
     HOST_GUARD_VERDICT,
     HOST_WHEN_VERDICT,
-    HOST_REASON_VERDICT, /* `when` of a planned move, without its further conditions */
-    HOST_MOVE_VERDICT,   /* the runtime's objections to the move of a transition */
+    HOST_REASON_VERDICT,  /* `when` of a planned move, without its further conditions */
+    HOST_MOVE_VERDICT,    /* the runtime's objections to the move of a transition */
+    HOST_REPAIR_VERDICT,  /* those to a remediation */
+    HOST_RELEASE_VERDICT, /* the guard that replaces a hold */
 };
 
 /* Lua functions that prelude.lua exports to the C code, besides those that run tasks (enum
@@ -318,6 +322,8 @@ struct policy {
     int fallback_ref[GROUP_TRANSITIONS_MAX]; /* the guard that counts after an error, or LUA_NOREF
                                               */
     int reason_ref[GROUP_TRANSITIONS_MAX];   /* only for planned moves */
+    int repair_helps_ref[GROUP_ACTIONS_MAX];
+    int release_ref[HOLDS]; /* only for the table's `replaced_holds` */
     int fence_ref[GROUP_ACTIONS_MAX];
     struct host_location probe_place[GROUP_PROBES_MAX], remediation_place[GROUP_ACTIONS_MAX];
     int remediation_when_ref[GROUP_ACTIONS_MAX], remediation_run_ref[GROUP_ACTIONS_MAX];
@@ -630,6 +636,13 @@ int table_get_choice(
     lua_State *L, int index, const char *key, const char *const *words, int otherwise);
 /* Returns true if the value at `index` is a table with the metatable `meta_ref`. */
 bool table_has_metatable(lua_State *L, int index, int meta_ref);
+
+/* ---- holds.c ------------------------------------------------------------------------------ */
+
+/* Adds this file's primitive to the table on top of the stack. [-0, +0] MAY_THROW */
+void policy_holds_register_functions(lua_State *L);
+/* Reads the key `holds` of the policy at `index`. [-0, +0] MAY_THROW */
+void policy_holds_read(lua_State *L, int index);
 
 /* ---- replies.c ---------------------------------------------------------------------------- */
 

@@ -134,6 +134,9 @@ struct policy_table {
     const char *idle_setting;               /* the name of a <set> without effect, or NULL */
     const char *health_at, *remediation_at; /* where these keys are: "default.lua:34"; or NULL */
 
+    int64_t hold_ms[HOLDS];  /* for how long a judgement hold stands while clients are down */
+    uint64_t replaced_holds; /* a bit set of those for which the policy has a guard instead */
+
     struct policy_resource resource[GROUP_RESOURCES_MAX]; /* same order as rules.resource[] */
     struct group_rules rules; /* rules.probe[i] describes probe[i] below */
     struct policy_probe probe[GROUP_PROBES_MAX];
@@ -226,6 +229,7 @@ struct policy_verdict {
     /* time at which to re-evaluate even without a new probe result; GROUP_NEVER_MS if only a new
      * result can change the answer */
     int64_t again_ms;
+    enum hold_name hold;      /* the one that the runtime's tests have found */
     char why[GROUP_TEXT_MAX]; /* reason for the answer; never empty */
 };
 
@@ -252,6 +256,13 @@ void policy_evaluate_reason(
  */
 void policy_evaluate_move(
     struct policy *policy, int index, int node, struct policy_verdict *verdict);
+
+/* The same for remediation `index`. */
+void policy_evaluate_repair(
+    struct policy *policy, int index, int node, struct policy_verdict *verdict);
+/* Evaluates the guard with which the policy has replaced the hold. GROUP_YES lifts the hold. */
+enum baton_err policy_evaluate_release(
+    struct policy *policy, enum hold_name name, int node, struct policy_verdict *verdict);
 
 /* Evaluates whether remediation `index` should be tried on `node`. */
 enum baton_err policy_evaluate_remediation(

@@ -40,16 +40,23 @@ static void describe_awaited_step(const json_t *group, struct problem *problem)
         get_string(wait, "what"), get_string(wait, "node"));
 }
 
-/* Names the guard that keeps a healthy standby from taking over, if there is one. */
+/* Names the policy's guard, or the guess of Baton's own, that keeps a move or a repair back. */
 static bool add_refusal(const json_t *group, struct problem *problem)
 {
-    const char *refusal = get_string(json_object_get(group, "policy"), "refusal");
+    const json_t *hold = json_object_get(group, "hold");
 
-    if (refusal[0] != '\0') {
-        APPEND(problem->cause, "The policy allows no move: %s.", refusal);
+    if (member_equals(hold, "name", "guard")) {
+        APPEND(
+            problem->cause, "The policy allows no move (hold guard): %s.", get_string(hold, "why"));
         APPEND(problem->advice, "To move it anyway: baton failover %s", get_string(group, "name"));
+        return true;
     }
-    return refusal[0] != '\0';
+    if (member_equals(hold, "class", "judgement")) {
+        APPEND(problem->cause, "T%s.", get_string(hold, "text") + 1);
+        APPEND(problem->advice, "%s", get_string(hold, "advice"));
+        return true;
+    }
+    return false;
 }
 
 /* ---- A blocked group ---- */
@@ -436,15 +443,26 @@ void problem_find_outage(const json_t *group, json_t *problems)
 
 static void describe_awaited_standby(const json_t *group, struct problem *next)
 {
-    const json_t *owner = find_active_node(group);
+    const json_t *owner = find_active_node(group), *hold = json_object_get(group, "hold");
+    bool holds_failover =
+        member_equals(hold, "kind", "failover") || member_equals(hold, "kind", "last_resort");
 
-    if (member_is_true(owner, "answers")) {
+    if (member_is_true(owner, "answers") && !member_equals(hold, "kind", "repair")) {
         APPEND(
             next->cause, "Baton restarts the service on %s as often as the policy allows.",
             get_string(owner, "name"));
     }
-    if (has_text(json_object_get(group, "policy"), "refusal")) {
+    if (member_equals(hold, "name", "guard")) {
         APPEND(next->cause, "It fails over only when the policy allows that, or a person does it.");
+    } else if (holds_failover && has_text(hold, "until")) {
+        APPEND(
+            next->cause,
+            "Unless the service recovers, Baton tries %s when the hold %s ends, in at most %s.",
+            get_string(hold, "node"), get_string(hold, "name"), get_string(hold, "ends_in_text"));
+    } else if (holds_failover && problem_has_standby(group)) {
+        APPEND(
+            next->cause, "Baton does not fail over while the hold %s stands.",
+            get_string(hold, "name"));
     } else if (problem_has_standby(group)) {
         APPEND(next->cause, "Unless the service recovers, Baton fails over.");
     } else {

@@ -514,19 +514,52 @@ static json_t *data_to_json(const struct controller *controller)
         status_json_text(finding));
 }
 
-static json_t *held_move_to_json(const struct controller *controller)
+static json_t *hold_to_json(
+    const struct moment *moment, const struct controller *controller, const struct hold *hold)
 {
-    const struct group_verdict *held = controller_find_held_move(controller);
+    const struct group *group = controller_group(controller);
+    const struct hold_row *row = holds_get_row(hold->name);
+    char text[CONTROLLER_HOLD_TEXT_MAX];
 
-    if (held == NULL) {
+    if (hold->name == HOLD_NONE) {
+        return json_null();
+    }
+
+    json_t *object = json_object();
+
+    set_string(object, "name", row->name);
+    set_string(object, "class", holds_class_name(row->class));
+    set_string(object, "kind", holds_kind_name(hold->kind));
+    set_node(object, "node", group, hold->node);
+    set_string(object, "why", hold->why);
+    if (hold->until_ms != GROUP_NEVER_MS && hold->until_ms > moment->now_ms) {
+        set_member(
+            object, "until", status_json_time(moment->wall_ms + hold->until_ms - moment->now_ms));
+        set_duration(object, "ends_in_ms", hold->until_ms - moment->now_ms);
+    }
+    controller_format_hold(controller, hold, moment->now_ms, text);
+    set_string(object, "text", text);
+    holds_format_advice(group, hold, text, sizeof text);
+    set_string(object, "advice", text);
+    return object;
+}
+
+/* Describes the hold of a failback or planned move that does not end by itself. */
+static json_t *held_move_to_json(const struct hold *hold)
+{
+    bool is_listed = hold->name == HOLD_NOT_READY || hold->name == HOLD_SLOW_STORAGE ||
+                     hold->name == HOLD_OUTSIDE_CAUSE;
+
+    if (!is_listed || (hold->kind != HOLD_FAILBACK && hold->kind != HOLD_PLANNED)) {
         return json_null();
     }
     return json_sprintf(
-        "A %s waits, because %s", held->to == FSM_FAILING_BACK ? "failback" : "planned move",
-        held->why);
+        "A %s waits, because %s (hold %s)",
+        hold->kind == HOLD_FAILBACK ? "failback" : "planned move", hold->why,
+        holds_get_row(hold->name)->name);
 }
 
-static json_t *policy_to_json(const struct controller *controller)
+static json_t *policy_to_json(const struct controller *controller, const struct hold *hold)
 {
     const struct policy *policy = controller_policy(controller);
     const char *error = policy_current_error(policy);
@@ -539,8 +572,8 @@ static json_t *policy_to_json(const struct controller *controller)
         snprintf(text, sizeof text, "%.*s", (int)strcspn(error, "\n"), error);
         set_string(object, "error", text);
     }
-    if (controller_explain_refusal(controller, text, sizeof text)) {
-        set_string(object, "refusal", text);
+    if (hold->name == HOLD_GUARD) {
+        set_string(object, "refusal", hold->why);
     }
     set_boolean(object, "watches_service", policy_definition(policy)->watches_service);
     if (policy_definition(policy)->idle_setting != NULL) {
@@ -584,8 +617,11 @@ static json_t *reasons_to_json(const struct controller *controller)
                 object, "again_in_ms",
                 why->again_ms > group->now_ms ? why->again_ms - group->now_ms : 0);
         }
-        if (why->legal[0] != '\0') {
-            set_string(object, "illegal", why->legal);
+        if (why->hold.name != HOLD_NONE) {
+            set_string(object, "hold", holds_get_row(why->hold.name)->name);
+        }
+        if (why->hold.name != HOLD_NONE && why->answer == GROUP_YES) {
+            set_string(object, "illegal", why->hold.why);
         }
         json_array_append_new(array, object);
     }
@@ -704,7 +740,14 @@ json_t *status_json_group(const struct controller *controller, struct world *wor
     set_member(object, "data", data_to_json(controller));
     set_boolean(object, "pause_imposed", group->is_pause_imposed);
     set_boolean(object, "pause_pending", group_is_pause_pending(group));
-    set_member(object, "move_waits", held_move_to_json(controller));
+
+    struct hold hold;
+
+    if (!controller_find_hold(controller, &hold)) {
+        hold.name = HOLD_NONE;
+    }
+    set_member(object, "hold", hold_to_json(&moment, controller, &hold));
+    set_member(object, "move_waits", held_move_to_json(&hold));
     set_member(object, "failback", failback_to_json(&moment, controller));
     if (group->wanted == GROUP_WANT_PAUSED) {
         set_string(object, "paused_why", group->wanted_why);
@@ -727,7 +770,7 @@ json_t *status_json_group(const struct controller *controller, struct world *wor
                                             : json_null());
     set_member(object, "last_move", last_move_to_json(&moment, group));
     set_member(object, "waiting", awaited_step_to_json(&moment, controller));
-    set_member(object, "policy", policy_to_json(controller));
+    set_member(object, "policy", policy_to_json(controller, &hold));
     set_member(
         object, "readiness",
         controller_readiness(controller) != NULL

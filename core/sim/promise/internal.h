@@ -89,9 +89,10 @@ struct promise {
     bool needs_approval;
     struct promise_status status;
     struct promise_node node[SIM_NODES_MAX];
-    uint32_t passed_probes;  /* a probe that has never passed only warns */
+    uint32_t passed_probes;                /* a probe that has never passed only warns */
+    int64_t moved_ms;                      /* when the last failover began */
     uint64_t query_hash[GROUP_PROBES_MAX]; /* of what each probe asks its node */
-    struct period running;   /* a controller runs, and has the group */
+    struct period running;                 /* a controller runs, and has the group */
     struct period able;      /* it has its network and its journal, and a pool its quorum */
     struct period leading;   /* it may act, and has its network, so that its probes count */
     struct period unclaimed; /* no member of the pool has the group, although one could take it */
@@ -217,3 +218,7 @@ void no_harm_update(struct promise *p);
 void no_harm_check_move(struct promise *p, const struct promise_move *move);
 void no_harm_check_step(struct promise *p, const struct promise_step *step);
 void no_harm_check_reset(struct promise *p, int node);
+
+/* Returns true if the policy has changed the hold, or clients have been down for its time since the
+ * last failover. */
+bool promise_may_lift(const struct promise *p, enum hold_name name);

@@ -151,6 +151,19 @@ static bool needs_repaired_standby(const struct promise *p)
     return !owner->candidate.holds && is_open;
 }
 
+/* That price ends with the hold common_fault. The hold begins once the owner has had its start and
+ * its restart, and a further restart may be under way at its end. */
+static void check_common_fault(struct promise *p)
+{
+    int64_t since_ms = sim_max_ms(sim_max_ms(p->owed.since_ms, p->running.since_ms), p->moved_ms);
+    int64_t limit_ms = p->policy.hold_ms[HOLD_COMMON_FAULT] + 4 * p->start_ms + p->notice_ms;
+
+    if ((p->policy.replaced_holds >> HOLD_COMMON_FAULT & 1) == 0 && p->down.holds &&
+        p->sim->now_ms - sim_max_ms(since_ms, p->down.since_ms) > limit_ms) {
+        promise_break(p, PROMISE_NEVER_NONE, "the hold common_fault has not ended by itself");
+    }
+}
+
 /* Price: a start gets twice the time of the last one that has run out, whoever has begun it. */
 static bool has_long_start(const struct promise *p)
 {
@@ -388,6 +401,7 @@ enum promise_cause never_none_check(struct promise *p)
     }
     if (needs_repaired_standby(p)) { /* Baton must still go on with its restarts. */
         wait = PROMISE_REPAIRED_STANDBY;
+        check_common_fault(p);
     }
     if (wait == PROMISE_GUARD || wait == PROMISE_LONG_START || wait == PROMISE_REPAIRED_STANDBY) {
         p->excused_ms = p->sim->now_ms;

@@ -242,7 +242,7 @@ static int find_common_failure(const struct promise *p)
 }
 
 /* 2. After the same check has failed on every node, moves go on only while no resource accepts
- * connections. */
+ * connections, or once the hold has had the time that the policy gives it. */
 static void check_futile_move(struct promise *p, const struct promise_move *move)
 {
     const struct promise_node *from = &p->node[move->from];
@@ -251,7 +251,8 @@ static void check_futile_move(struct promise *p, const struct promise_move *move
                          !ability_is_link_clean(p->sim, SIM_NODE + move->from, SIM_GATEWAY);
     bool accepts = from->can.accepts && !from->silent.holds && has_probe(p, GROUP_ROLE_NONE, true);
 
-    if (find_common_failure(p) >= 0 && accepts && !has_own_fault) {
+    if (find_common_failure(p) >= 0 && accepts && !has_own_fault &&
+        !promise_may_lift(p, HOLD_COMMON_FAULT)) {
         promise_break(
             p, PROMISE_NO_HARM,
             "Baton moves the service from %s, which accepts connections, although it has failed "
@@ -379,6 +380,7 @@ void no_harm_check_move(struct promise *p, const struct promise_move *move)
         check_patience(p, move);
         check_futile_move(p, move);
         check_tries(p, move);
+        p->moved_ms = p->sim->now_ms;
     }
 }
 

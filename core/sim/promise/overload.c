@@ -88,7 +88,8 @@ void overload_check_step(struct promise *p, const struct promise_step *step)
     const struct promise_move *move = &p->status.move;
     bool is_recent = p->sim->now_ms - p->overload.last_ms < PAUSE_MS;
 
-    if (!sim_is_service_full(p->sim, step->node) || move->id == p->overload.move_id) {
+    if (!sim_is_service_full(p->sim, step->node) || move->id == p->overload.move_id ||
+        promise_may_lift(p, HOLD_OPEN_SESSIONS) || promise_may_lift(p, HOLD_SAME_FAULT)) {
         return;
     }
     if (p->sim->node[step->node].system != SIM_WINDOWS && has_only_load(p, step->node)) {

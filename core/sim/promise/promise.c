@@ -75,6 +75,15 @@ static int64_t get_start_timeout_ms(const struct promise *p, int resource)
     return ms > 0 ? ms : START_TIMEOUT_MS;
 }
 
+bool promise_may_lift(const struct promise *p, enum hold_name name)
+{
+    uint64_t changed = p->policy.rules.dropped_holds | p->policy.replaced_holds;
+    int64_t since_ms = sim_max_ms(p->served.since_ms, p->moved_ms);
+
+    return (changed >> name & 1) != 0 ||
+           (!p->served.holds && p->sim->now_ms - since_ms >= p->policy.hold_ms[name]);
+}
+
 /* A probe whose command an edit has changed is a new one, and has never passed. */
 static void forget_edited_probes(struct promise *p, const struct policy_table *table)
 {

@@ -46,14 +46,19 @@ static void report_reason(struct run *run, const struct group_verdict *why)
 {
     struct run_entry entry = {
         .kind = RUN_NOTICE, .node = why->node, .level = WORLD_WARNING, .name = "still"};
-    bool illegal = why->legal[0] != '\0';
+    bool is_held = why->hold.name != HOLD_NONE && why->answer == GROUP_YES;
+    char hold[3 * GROUP_TEXT_MAX] = "";
 
-    if (!mark_reported(&run->stall, hash_reason(illegal ? why->legal : why->why))) {
+    if (!mark_reported(&run->stall, hash_reason(is_held ? why->hold.why : why->why))) {
         return;
     }
+    if (is_held) {
+        snprintf(
+            hold, sizeof hold, "; hold %s: %s", holds_get_row(why->hold.name)->name, why->hold.why);
+    }
     trace_add_entry(
-        run, &entry, "nothing moves: %s → %s: %s%s%s", run_node_name(run, why->node),
-        fsm_state_name(why->to), why->why, illegal ? "; not allowed now: " : "", why->legal);
+        run, &entry, "nothing moves: %s → %s: %s%s", run_node_name(run, why->node),
+        fsm_state_name(why->to), why->why, hold);
 }
 
 static void report_reasons(struct run *run, const struct run_instance *instance)

@@ -449,6 +449,8 @@ void status_read_note(const struct sim *sim, struct event *event, int node);
 int sim_request_find_checked(const struct sim *sim, const struct event *event);
 /* Executes "connect:PORT:HOST", a connection from a node, as lua/scripts/probe/connect.sh does. */
 void sim_request_connect(struct sim *sim, struct event *event);
+/* Returns the node that has this address as seen from the place `from`, or GROUP_NOBODY. */
+int sim_request_find_node(const struct sim *sim, int from, const char *host);
 
 /* Records a violation: after a configuration edit, a resource was started twice on one node. */
 void exclusion_report_double_start(struct sim *sim, int node, const char *resource);

@@ -62,6 +62,13 @@ static enum event_end connect_result(const struct sim *sim, int place, int port,
     return ports_connect(sim, place - SIM_NODE, port, connect_only);
 }
 
+int sim_request_find_node(const struct sim *sim, int from, const char *host)
+{
+    int place = find_host(sim, from, host, strlen(host));
+
+    return place >= SIM_NODE ? place - SIM_NODE : GROUP_NOBODY;
+}
+
 void sim_request_connect(struct sim *sim, struct event *event)
 {
     char *host;

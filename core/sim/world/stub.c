@@ -154,6 +154,13 @@ static void attach_command(
         (event->invented || (query != NULL && strstr(query, "service:") != NULL))) {
         join_arguments(request, text);
         event->stub = find_stub(sim, SIM_STUB_COMMAND, event->node, text);
+    } else if (sim->n_stubs > 0 && query != nullptr && strncmp(query, "page:", 5) == 0) {
+        const char *host = strchr(query + 5, ':') + 1;
+
+        /* The arguments of probe/page.sh: sh -c SCRIPT sh ADDRESS URL SECONDS */
+        event->stub = find_stub(
+            sim, SIM_STUB_URL, sim_request_find_node(sim, event->to, host),
+            request->u.exec.argv[5]);
     }
 }
 
@@ -186,6 +193,13 @@ void stub_apply(const struct event *event, struct world_result *result, char det
     }
     if (stub == NULL) {
         result->invented = event->invented;
+        return;
+    }
+    if (!is_url && stub->kind == SIM_STUB_URL) { /* A node has requested the page. */
+        if (result->outcome == WORLD_OK) {
+            result->out_len = (size_t)snprintf(detail, GROUP_TEXT_MAX, "%d ", stub->code);
+            result->out = result->detail = detail;
+        }
         return;
     }
     result->outcome = (is_url ? event->mismatch : stub->code != 0) ? WORLD_FAIL : WORLD_OK;

@@ -28,9 +28,11 @@ LAB_GROUP_XML="<fence kind=\"agent\" agent=\"fence_ifmib\">
 port_is() { [ "$(<"$LAB_DIR/port.1")" = "$1" ]; }
 status_has() { lab_baton status | tr -s ' \n' ' ' | grep -F -- "$1"; }
 count_runs() { lab_baton status --json | jq '.groups[0].nodes[0].probes[] | select(.name == "fence_shut").run'; }
+knows_boots() { lab_baton status --json | jq -e '.groups[0].nodes[0] | tostring | contains("nothing starts at boot")'; }
 has_run() { [ "$(count_runs)" -ge "$1" ]; } # TIMES
 
 lab_guard "${LAB_QUICK[@]}"
+require "Baton knows what starts at boot" wait_for knows_boots
 lab_cut controller server01
 lab_event by-hand server02 # The lab's share is a bind mount, so its judge would not see that server01 is cut off.
 require "server02 takes over" wait_for lab_is_active server02

@@ -34,7 +34,7 @@ struct args {
     char **argv;        /* the whole command line */
     const char *socket; /* --socket, else $BATON_SOCKET, else SOCKET_DEFAULT */
     bool json, watch, wait, force, observations, follow, all, strict, dry_run, yes, undo, clean;
-    bool cancel, really, decisions, conditions, end, test_fence, observe, reset;
+    bool cancel, really, decisions, conditions, holds, end, test_fence, observe, reset;
     bool verbose, help, why, details, list_servers;
     const char *to, *reason, *since, *until, *journal, *format, *config, *lua, *group;
     const char *junit, *html, *out, *script, *nlb, *role, *expires;

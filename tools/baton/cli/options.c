@@ -84,6 +84,7 @@ const struct option_row option_rows[] = {
      "prometheus: all metrics, with exit code 0"},
     {"fsm", "conditions", FLAG(conditions), "print only the rules that judge a resource's health"},
     {"fsm", "decisions", FLAG(decisions), "print the decision table: what a group does next"},
+    {"fsm", "holds", FLAG(holds), "print the reasons why a move or repair may not begin"},
     {"fsm", "format", TEXT(format, "text|dot|svg"), "dot is Graphviz source; svg needs Graphviz"},
 
     {"policy check",

@@ -3,6 +3,7 @@
 
 #include "api/status/fsm_json.h"
 #include "engine/fsm/fsm.h"
+#include "engine/group/hold.h"
 #include "engine/group/knowledge/health/condition.h"
 #include "engine/group/tables/decision.h"
 #include "system/descriptor.h"
@@ -68,6 +69,9 @@ static void print_table(size_t (*print)(char *buffer, size_t size))
 
 static json_t *table_to_json(const struct args *args)
 {
+    if (args->holds) {
+        return fsm_json_holds();
+    }
     if (args->conditions) {
         return fsm_json_conditions();
     }
@@ -78,7 +82,7 @@ int command_fsm(const struct args *args)
 {
     const char *format = args->format == NULL ? "text" : args->format;
     bool is_graph = strcmp(format, "dot") == 0 || strcmp(format, "svg") == 0;
-    bool names_table = args->conditions || args->decisions;
+    bool names_table = args->conditions || args->decisions || args->holds;
     int code = BATON_DONE;
 
     if (args->json) {
@@ -88,8 +92,10 @@ int command_fsm(const struct args *args)
             args, BATON_USAGE, "usage", "--format %s: must be text, dot or svg", format);
     } else if (names_table && is_graph) {
         code = print_error(
-            args, BATON_USAGE, "usage", "--%s prints a table, not a graph: use text or --json",
-            args->conditions ? "conditions" : "decisions");
+            args, BATON_USAGE, "usage",
+            "that option prints a table, not a graph: use text or --json");
+    } else if (args->holds) {
+        print_table(holds_print_text);
     } else if (names_table) {
         print_table(args->conditions ? condition_print_text : decision_print_text);
     } else if (strcmp(format, "svg") == 0) {

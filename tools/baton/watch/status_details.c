@@ -141,6 +141,9 @@ static void print_reasons(FILE *out, const json_t *group, const char *indent)
             !json_is_object(json_object_get(group, "blocked"))) {
             fprintf(out, "; not allowed now: %s", json_text_at(verdict, "illegal"));
         }
+        if (json_object_get(verdict, "hold") != nullptr) {
+            fprintf(out, " (hold %s)", json_text_at(verdict, "hold"));
+        }
         fputc('\n', out);
     }
 }

@@ -420,9 +420,9 @@ enum baton_err drill_check_supported(const struct controller *c, struct baton_er
     return BATON_OK;
 }
 
-/* Refuses a drill if a readiness check has failed. The built-in checks (fence configured, policy
+/* Describes a readiness check that has failed. The built-in checks (fence configured, policy
  * simulated, recent drill) are ignored: they don't affect a move between two healthy nodes. */
-static enum baton_err check_readiness(const struct controller *c, struct baton_error *error)
+static const char *find_failed_check(const struct controller *c, char *text, size_t size)
 {
     const struct readiness *checks = c->ready.checks;
 
@@ -432,87 +432,63 @@ static enum baton_err check_readiness(const struct controller *c, struct baton_e
 
         if (item->asked && item->outcome == GROUP_FAIL && !readiness_is_builtin(item) &&
             !is_judged_anew) {
-            return baton_fail(
-                error, BATON_REFUSED,
+            snprintf(
+                text, size,
                 "not ready for a move: %s%s%s (check %s). See `baton preflight %s`; `baton "
-                "failover "
-                "--force` moves anyway",
+                "failover --force` moves anyway",
                 item->node != GROUP_NOBODY ? group_node_name(c->group, item->node) : "",
                 item->node != GROUP_NOBODY ? ": " : "", item->detail, item->name, c->group->name);
+            return text;
         }
     }
-    return BATON_OK;
+    return nullptr;
 }
 
-/* A finding about data does not count, because the observation judges it anew. */
-static bool is_fit_for_drill(const struct group *g, int node)
+/* Returns the best standby for a drill, or else any. */
+static int choose_standby(const struct group *g)
 {
-    const struct group_node *n = &g->node[node];
+    int standby = g->owner == 0;
 
-    if (group_lacks_data(g, node)) {
-        return n->health.verdict == GROUP_YES && n->maintenance.why[0] == '\0';
-    }
-    return node != g->owner && n->health.ok == GROUP_YES && n->fsm.state == FSM_STANDBY;
-}
-
-static enum baton_err find_standby(const struct group *g, int *standby, struct baton_error *error)
-{
-    const struct group_node *other = &g->node[g->owner == 0];
-
-    *standby = GROUP_NOBODY;
     for (int i = 0; i < g->n_nodes; i++) {
-        if (!is_fit_for_drill(g, i)) {
-            continue;
-        }
-        *standby = i;
-        if (!group_is_unrepaired(g, i)) {
-            break;
+        if (group_is_fit_for_drill(g, i)) {
+            standby = i;
+            if (!group_is_unrepaired(g, i)) {
+                break;
+            }
         }
     }
-    if (*standby != GROUP_NOBODY) {
-        return BATON_OK;
-    }
-    return baton_fail(
-        error, BATON_REFUSED, "no standby is healthy for a drill: %s is %s: %s", other->name,
-        other->health.ok == GROUP_YES ? "not in Standby" : "not healthy",
-        other->health.ok == GROUP_YES ? other->status.why : other->health.why);
+    return standby;
 }
 
 static enum baton_err check_active_node(const struct controller *c, struct baton_error *error)
 {
-    const struct group *g = c->group;
     enum baton_err err = drill_check_supported(c, error);
 
     if (err != BATON_OK) {
         return err;
     }
     if (c->drill.state.phase != CONTROLLER_DRILL_NONE) {
-        return baton_fail(error, BATON_REFUSED, "a drill of %s is under way already", g->name);
-    }
-    err = group_check_move(g, false, error);
-    if (err != BATON_OK) {
-        return err;
-    }
-    if (g->owner == GROUP_NOBODY || !is_active_node(g, g->owner) ||
-        g->node[g->owner].status.running != GROUP_YES) {
         return baton_fail(
-            error, BATON_REFUSED,
-            "a failover drill needs an active node that serves and is healthy, and %s %s",
-            group_node_name(g, g->owner), g->owner == GROUP_NOBODY ? "owns the group" : "is not");
+            error, BATON_REFUSED, "a drill of %s is under way already", c->group->name);
     }
-    return BATON_OK;
+    return holds_check(
+        c->group, &(struct hold_request){.kind = HOLD_DRILL, .node = GROUP_NOBODY}, error);
 }
 
 /* A drill is never urgent, so its conditions are stricter than those of an ordinary move. */
 enum baton_err drill_check_preconditions(
-    const struct controller *c, int *standby, struct baton_error *error)
+    const struct controller *c, bool is_scheduled, int *standby, struct baton_error *error)
 {
     enum baton_err err = check_active_node(c, error);
+    char check[2 * GROUP_TEXT_MAX];
+    struct hold_request request = {
+        .kind = HOLD_DRILL,
+        .node = choose_standby(c->group),
+        .is_scheduled = is_scheduled,
+        .failed_check = find_failed_check(c, check, sizeof check)};
 
-    if (err == BATON_OK) {
-        err = find_standby(c->group, standby, error);
-    }
-    return err == BATON_OK ? check_readiness(c, error) : err;
+    *standby = request.node;
+    return err == BATON_OK ? holds_check(c->group, &request, error) : err;
 }
 
 /* An observation needs no standby. It is judged by the checks of one, if possible a healthy one. */
@@ -526,9 +502,7 @@ static enum baton_err check_observation(
         return baton_fail(
             error, BATON_REFUSED, "an observation needs the periodic checks, which are off");
     }
-    if (find_standby(c->group, standby, NULL) != BATON_OK) {
-        *standby = c->group->owner == 0;
-    }
+    *standby = choose_standby(c->group);
     return BATON_OK;
 }
 
@@ -557,8 +531,9 @@ enum baton_err drill_begin(
 {
     struct drill *d = &c->drill;
     int standby = GROUP_NOBODY, home = c->group->owner;
-    enum baton_err err = kind == GROUP_CMD_OBSERVE ? check_observation(c, &standby, error)
-                                                   : drill_check_preconditions(c, &standby, error);
+    enum baton_err err = kind == GROUP_CMD_OBSERVE
+                             ? check_observation(c, &standby, error)
+                             : drill_check_preconditions(c, false, &standby, error);
 
     if (err != BATON_OK) {
         return err;

@@ -50,7 +50,8 @@ enum baton_err drill_fence_check(const struct controller *c, int node, struct ba
             error, BATON_REFUSED, "%s has no fence%s: add a <fence>; see baton-fencing(7)", g->name,
             g->rules.n_fences > 0 ? " that resets a node or switches it off" : "");
     }
-    if (group_check_move(g, false, error) != BATON_OK) {
+    if (holds_check(g, &(struct hold_request){.kind = HOLD_DRILL, .node = GROUP_NOBODY}, error) !=
+        BATON_OK) {
         return BATON_REFUSED;
     }
     if (g->owner == GROUP_NOBODY || (node != GROUP_NOBODY && node != g->owner)) {
@@ -85,7 +86,7 @@ enum baton_err controller_preview_fence_drill(
     const char *effect;
 
     if (drill_fence_check(controller, GROUP_NOBODY, error) != BATON_OK ||
-        drill_check_preconditions(controller, &standby, error) != BATON_OK) {
+        drill_check_preconditions(controller, false, &standby, error) != BATON_OK) {
         return BATON_REFUSED;
     }
     if (only_kills_services(controller, g->owner)) {

@@ -36,16 +36,9 @@ void drill_schedule_poll(struct controller *c)
         drill_set_timer(c, DRILL_POLL_MS);
         return;
     }
-    if (drill_check_preconditions(c, &standby, &error) == BATON_OK &&
-        group_is_unrepaired(c->group, standby)) {
-        snprintf(
-            why, sizeof why, "%s is unrepaired; repair it, and then run: baton drill %s",
-            c->group->node[standby].name, c->group->name);
-        fail_scheduled_drill(c, why);
-        return;
-    }
     snprintf(why, sizeof why, "planned %.*s", GROUP_TEXT_MAX - 16, kept->why);
-    if (drill_begin(c, GROUP_CMD_DRILL, "schedule", why, &error) != BATON_OK) {
+    if (drill_check_preconditions(c, true, &standby, &error) != BATON_OK ||
+        drill_begin(c, GROUP_CMD_DRILL, "schedule", why, &error) != BATON_OK) {
         fail_scheduled_drill(c, error.text);
     }
 }

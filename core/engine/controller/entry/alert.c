@@ -66,7 +66,7 @@ static void explain_pending_move(const struct controller *c, struct controller_a
         const struct group_alert *other = back ? NULL : group_find_open_alert(c->group, why->node);
 
         if (why->to == to) {
-            const char *obstacle = why->legal[0] != '\0' ? why->legal : why->why;
+            const char *obstacle = why->hold.name != HOLD_NONE ? why->hold.why : why->why;
 
             answer->end = CONTROLLER_ALERT_WAITS;
             snprintf(

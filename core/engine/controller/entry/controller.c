@@ -95,6 +95,7 @@ void controller_free(struct controller *controller)
     group_free(controller->group);
     memory_free(controller->start_record.data);
     memory_free(controller->why);
+    memory_free(controller->holds.clock);
     memory_free(controller);
 }
 

@@ -35,9 +35,10 @@ static bool is_new_warning(const struct controller *c, const struct controller_o
 {
     const struct group_health *before = &c->group->node[seen->node].health.probe[seen->probe];
     struct group_health after = {.last = seen->outcome, .reply = seen->reply};
+    bool is_same = before->reply == seen->reply || (group_reply_is_witnessed(before->reply) &&
+                                                    group_reply_is_witnessed(seen->reply));
 
-    return group_probe_warns(&c->group->rules, &after) &&
-           (before->last != GROUP_OK || before->reply != seen->reply);
+    return group_probe_warns(&c->group->rules, &after) && (before->last != GROUP_OK || !is_same);
 }
 
 void controller_report_probe(

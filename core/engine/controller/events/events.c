@@ -23,6 +23,7 @@ struct group_event controller_make_event(struct controller *c, enum group_event_
     event.kind = kind;
     event.now_ms = world_now_ms(c->world);
     event.wall_ms = c->world->ops->wall_ms(c->world);
+    event.lifted_holds = c->holds.lifted;
     policy_add_evidence(c->policy, &event);
     return event;
 }

@@ -43,24 +43,65 @@ static void evaluate_health(struct controller *c)
     }
 }
 
+/* Takes over the objection of the runtime's tests. Returns true if there is one. */
+static bool read_hold(
+    const struct policy_verdict *verdict, const struct hold_request *request, struct hold *hold)
+{
+    if (verdict->answer == GROUP_YES) {
+        return false;
+    }
+    hold->name = verdict->hold != HOLD_NONE ? verdict->hold : HOLD_GUARD; /* after an error */
+    hold->kind = request->kind;
+    hold->node = request->node;
+    hold->until_ms = verdict->again_ms;
+    text_copy(hold->why, sizeof hold->why, verdict->why);
+    return true;
+}
+
+static bool wants_repair(
+    struct controller *c, const struct hold_request *request, struct policy_verdict *verdict)
+{
+    policy_evaluate_remediation(c->policy, request->remediation, request->node, verdict, nullptr);
+    schedule_reevaluation(c, verdict);
+    return verdict->answer == GROUP_YES;
+}
+
 /* Proposes the remediation if the policy wants it. Returns true if it has begun. */
 static bool propose_remediation(struct controller *c, int node, int remediation)
 {
-    struct policy_verdict verdict;
-    struct group_event event;
+    struct hold_request request = {.kind = HOLD_REPAIR, .node = node, .remediation = remediation};
+    bool is_shown = node == c->group->owner && c->holds.repair.name == HOLD_NONE;
+    struct hold other, *hold = is_shown ? &c->holds.repair : &other;
+    struct policy_verdict verdict, helps;
 
-    if (group_check_remediation(c->group, node, remediation, NULL) != BATON_OK) {
+    if (!group_may_repair(c->group, node, remediation)) {
         return false;
     }
-    policy_evaluate_remediation(c->policy, remediation, node, &verdict, NULL);
-    schedule_reevaluation(c, &verdict);
-    if (verdict.answer != GROUP_YES) {
+
+    enum hold_name held = holds_find(c->group, &request, nullptr);
+
+    if (held != HOLD_NONE) {
+        if (is_shown && holds_get_row(held)->class == HOLD_JUDGEMENT &&
+            wants_repair(c, &request, &verdict)) {
+            holds_find(c->group, &request, hold);
+        }
         return false;
     }
-    event = controller_make_event(c, GROUP_EV_REMEDIATION);
+    if (!wants_repair(c, &request, &verdict)) {
+        return false;
+    }
+    policy_evaluate_repair(c->policy, remediation, node, &helps);
+    schedule_reevaluation(c, &helps);
+    if (read_hold(&helps, &request, hold)) {
+        return false;
+    }
+
+    struct group_event event = controller_make_event(c, GROUP_EV_REMEDIATION);
+
     event.u.remediation.node = node;
     event.u.remediation.remediation = remediation;
     event.u.remediation.why = verdict.why;
+    event.u.remediation.hold = hold;
     return dispatch_event(c, &event, NULL) == BATON_OK;
 }
 
@@ -129,49 +170,68 @@ static void apply_reason(struct controller *c, struct group_verdict *why)
     text_repair_utf8(why->why);
 }
 
+static struct hold_request make_request(const struct controller *c, const struct group_verdict *why)
+{
+    const struct group_transition *transition = &c->group->rules.transition[why->transition];
+
+    return (struct hold_request){.kind = holds_transition_kind(transition),
+                                 .node = why->node,
+                                 .transition = why->transition};
+}
+
 /* Proposes the move of a true guard, unless the runtime objects. Returns true if it has begun. */
 static bool propose_move(struct controller *c, struct group_verdict *why)
 {
     struct group_event event = controller_make_event(c, GROUP_EV_PROPOSE);
-    struct baton_error error = {BATON_OK, ""};
+    struct hold_request request = make_request(c, why);
     struct policy_verdict helps;
 
-    if (why->from == FSM_ACTIVE && has_reason_to_leave(c, why->node, why->legal)) {
-        return false;
-    }
     policy_evaluate_move(c->policy, why->transition, why->node, &helps);
     schedule_reevaluation(c, &helps);
-    if (helps.answer != GROUP_YES) {
-        text_copy(why->legal, sizeof why->legal, helps.why);
+    if (read_hold(&helps, &request, &why->hold)) {
         return false;
     }
     event.u.propose.node = why->node;
     event.u.propose.transition = why->transition;
     event.u.propose.why = why->why;
-    if (dispatch_event(c, &event, &error) == BATON_OK) {
+    event.u.propose.hold = &why->hold;
+    if (dispatch_event(c, &event, nullptr) == BATON_OK) {
         return true;
     }
-    text_copy(why->legal, sizeof why->legal, error.text);
+
+    /* A restart in place may take minutes. What would hold the move after it is of more use. */
+    struct hold later;
+
+    request.interrupts = true;
+    if (why->hold.name == HOLD_BUSY && c->group->intent.kind == GROUP_MOVE_NONE &&
+        holds_find(c->group, &request, &later) != HOLD_NONE &&
+        holds_get_row(later.name)->class == HOLD_JUDGEMENT) {
+        why->hold = later;
+    }
     return false;
 }
 
 static void apply_vetoes(struct controller *c, struct group_verdict *why)
 {
+    struct hold_request request = make_request(c, why);
+    bool is_true = why->answer == GROUP_YES;
+    bool is_coming = request.kind == HOLD_FAILBACK && why->again_ms != GROUP_NEVER_MS;
+    bool is_planned = request.kind == HOLD_FAILBACK || request.kind == HOLD_PLANNED;
     char reason[GROUP_TEXT_MAX], check[GROUP_TEXT_MAX];
-    struct group_obstacles obstacles = {
-        .is_unchecked = readiness_state_is_starting(c),
-        .is_etcd_full = c->is_etcd_full != NULL && c->is_etcd_full(c->record_arg),
-    };
 
-    if (why->to == FSM_FAILING_BACK && has_reason_to_leave(c, why->node, reason)) {
-        obstacles.reason_to_leave = reason;
+    if (!is_true && !is_coming) {
+        return;
     }
-    /* The search is too slow for the many guards that are false for good. */
-    if ((why->answer == GROUP_YES || why->again_ms != GROUP_NEVER_MS) &&
-        readiness_state_find_failure(c, why->node, check)) {
-        obstacles.failed_check = check;
+    request.only_vetoes = true;
+    request.is_unchecked = is_true && readiness_state_is_starting(c);
+    request.is_etcd_full = is_true && c->is_etcd_full != NULL && c->is_etcd_full(c->record_arg);
+    if (is_planned && has_reason_to_leave(c, why->node, reason)) {
+        request.reason_to_leave = reason;
     }
-    group_apply_vetoes(c->group, &obstacles, why);
+    if (is_planned && readiness_state_find_failure(c, why->node, check)) {
+        request.failed_check = check;
+    }
+    group_apply_vetoes(c->group, &request, why);
 }
 
 static struct group_verdict *evaluate_guard(struct controller *c, int transition, int node)
@@ -186,9 +246,8 @@ static struct group_verdict *evaluate_guard(struct controller *c, int transition
     why->from = c->group->rules.transition[transition].from;
     why->to = c->group->rules.transition[transition].to;
     why->answer = verdict.answer;
-    why->awaits_readiness = false;
     why->again_ms = verdict.again_ms;
-    why->legal[0] = '\0';
+    why->hold.name = HOLD_NONE;
     memcpy(why->why, verdict.why, sizeof why->why);
     if (why->from == FSM_ACTIVE && why->answer == GROUP_YES) {
         apply_reason(c, why);
@@ -240,45 +299,11 @@ void evaluate_policy(struct controller *c)
         return;
     }
     evaluate_health(c);
+    hold_clock_lift(c);
+    c->holds.repair.name = HOLD_NONE;
     if (!c->held && !evaluate_remediations(c)) {
         evaluate_guards(c);
         repeat_remediations(c);
     }
-}
-
-const struct group_verdict *controller_find_held_move(const struct controller *controller)
-{
-    for (int i = 0; i < controller->n_why; i++) {
-        if (controller->why[i].awaits_readiness) {
-            return &controller->why[i];
-        }
-    }
-    return NULL;
-}
-
-int controller_find_failback(const struct controller *controller, int64_t *at_ms)
-{
-    const struct group *g = controller->group;
-    int64_t allowed_ms = group_earliest_move_ms(g);
-    int first = GROUP_NOBODY;
-
-    allowed_ms = g->failback_after_ms > allowed_ms ? g->failback_after_ms : allowed_ms;
-    for (int i = 0;
-         i < controller->n_why && g->owner >= 0 && g->wanted == GROUP_WANT_RUNNING && !g->shadow;
-         i++) {
-        const struct group_verdict *why = &controller->why[i];
-        const struct group_node *n = &g->node[why->node];
-        int64_t due_ms =
-            why->answer == GROUP_YES || why->again_ms < allowed_ms ? allowed_ms : why->again_ms;
-        bool is_first = first == GROUP_NOBODY || due_ms < *at_ms;
-
-        if (why->to == FSM_FAILING_BACK && n->fsm.state == FSM_STANDBY &&
-            !group_is_unrepaired(g, why->node) && n->health.ok == GROUP_YES &&
-            n->priority < g->node[g->owner].priority && due_ms > g->now_ms &&
-            due_ms != GROUP_NEVER_MS && is_first) {
-            first = why->node;
-            *at_ms = due_ms;
-        }
-    }
-    return first;
+    hold_clock_advance(c);
 }

@@ -25,7 +25,7 @@ static bool can_ask(const struct schedule_slot *slot)
     bool tests_port = rules->role == GROUP_ROLE_NONE && rules->response_timeout_ms > 0;
 
     return (rules->own || tests_address || tests_port) && n->contact.silent == GROUP_NO &&
-           n->status.running != GROUP_UNSURE;
+           n->status.running != GROUP_UNSURE && !group_is_hold_lifted(g, HOLD_OPEN_SESSIONS);
 }
 
 static bool is_page(const struct schedule_slot *slot)

@@ -67,57 +67,23 @@ static void shorten_to_record(char *text)
     memcpy(text + end, "…", sizeof "…");
 }
 
-bool controller_explain_refusal(const struct controller *controller, char *text, size_t size)
-{
-    const struct group *g = controller->group;
-    int target = GROUP_NOBODY;
-
-    for (int i = g->n_nodes - 1; i >= 0; i--) {
-        if (i != g->owner && g->node[i].health.ok == GROUP_YES) {
-            if (group_is_move_allowed(g, i)) {
-                return false;
-            }
-            target = i;
-        }
-    }
-    if (target == GROUP_NOBODY || g->down_since_ms == GROUP_NEVER_MS ||
-        g->wanted != GROUP_WANT_RUNNING || g->intent.kind != GROUP_MOVE_NONE ||
-        (g->owner != GROUP_NOBODY && g->node[g->owner].health.ok != GROUP_NO)) {
-        return false;
-    }
-    snprintf(text, size, "it has no transition Standby → FailingOver");
-    for (int i = 0; i < controller->n_why; i++) {
-        const struct group_verdict *why = &controller->why[i];
-
-        if (why->node == target && why->from == FSM_STANDBY && why->to == FSM_FAILING_OVER) {
-            if (why->again_ms > g->now_ms &&
-                why->again_ms < g->down_since_ms + CONTROLLER_REFUSAL_MS) {
-                return false;
-            }
-            snprintf(
-                text, size, "the guard of %s is false: %s",
-                g->rules.transition[why->transition].name, why->why);
-        }
-    }
-    text_repair_utf8(text);
-    return true;
-}
-
 /* Raises an alarm, once in an outage, if the policy keeps forbidding the move that would end it. */
 static void report_refusal(struct controller *c)
 {
     const struct group *g = c->group;
-    char why[GROUP_TEXT_MAX], text[2 * GROUP_TEXT_MAX];
+    char text[3 * GROUP_TEXT_MAX];
+    struct hold hold;
 
     if (g->down_since_ms > g->now_ms - CONTROLLER_REFUSAL_MS) {
         c->refusal_reported = false;
     } else if (
-        !c->refusal_reported && !g->shadow && controller_explain_refusal(c, why, sizeof why)) {
+        !c->refusal_reported && !g->shadow && controller_find_hold(c, &hold) &&
+        hold.name == HOLD_GUARD) {
         c->refusal_reported = true;
         snprintf(
             text, sizeof text,
             "the service is down; `baton failover %s` overrides the policy, which %s: %s", g->name,
-            group_is_failover_certain(g) ? "still waits" : "allows no move", why);
+            group_is_failover_certain(g) ? "still waits" : "allows no move", hold.why);
         shorten_to_record(text);
         send_event(c, GROUP_NOTICE_BLOCKED, g->owner, text);
     }

@@ -58,7 +58,8 @@ int64_t step_next_wakeup_ms(const struct group *g);
 void owner_init(struct group *g, const struct group_setup *setup);
 bool owner_is_settled(const struct group *g, struct group_effects *fx);
 int64_t owner_next_wakeup_ms(const struct group *g);
-enum baton_err owner_check_target(const struct group *g, int node, struct baton_error *error);
+/* If `node` can't store the fencing token, returns a standby that can; else GROUP_NOBODY. */
+int owner_find_better_target(const struct group *g, int node);
 /* Makes the operation's node the owner, with the next epoch. */
 void owner_grant(struct group *g, struct group_effects *fx);
 /* Leaves the group without an owner. */

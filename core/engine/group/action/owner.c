@@ -85,20 +85,17 @@ int64_t owner_next_wakeup_ms(const struct group *g)
                : GROUP_NEVER_MS;
 }
 
-/* Refuses an automatic move to a target that can't store the fencing token. */
-enum baton_err owner_check_target(const struct group *g, int node, struct baton_error *error)
+int owner_find_better_target(const struct group *g, int node)
 {
     for (int i = 0; g->node[node].identity.forgetful && i < g->n_nodes; i++) {
         const struct group_node *other = &g->node[i];
 
         if (!other->identity.forgetful && other->failures.starts == 0 && serving_is_seen(g, i) &&
             other->fsm.state == FSM_STANDBY) {
-            return baton_fail(
-                error, BATON_REFUSED, "%s could not store its fencing token, so %s is preferred",
-                g->node[node].name, other->name);
+            return i;
         }
     }
-    return BATON_OK;
+    return GROUP_NOBODY;
 }
 
 /* A status calls an instance outside its unit failed, unless its node is the owner. */

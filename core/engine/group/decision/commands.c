@@ -8,22 +8,31 @@ enum baton_err commands_propose_move(
 {
     int node = ev->u.propose.node, transition = ev->u.propose.transition;
     bool promote = g->rules.transition[transition].on == FSM_PROMOTE;
-    enum baton_err err = group_check_takeover(g, node, transition, error);
+    struct hold_request request = {
+        .kind = holds_transition_kind(&g->rules.transition[transition]),
+        .node = node,
+        .transition = transition};
+    struct hold own, *hold = ev->u.propose.hold != nullptr ? ev->u.propose.hold : &own;
     char why[GROUP_TEXT_MAX];
 
-    transition_add_guard(g, node, transition);
-    if (err == BATON_OK && promote && transition_needs_approval(g) && node != g->home) {
-        blocked_await_approval(g, fx, node);
-        err = baton_fail(error, BATON_REFUSED, "%s", g->blocked_why);
+    if (node == g->owner) {
+        return baton_fail(error, BATON_REFUSED, "%s owns the group already", g->node[node].name);
     }
-    if (err != BATON_OK) {
+    holds_find(g, &request, hold);
+    transition_add_guard(g, node, transition);
+    if (hold->name == HOLD_NONE && promote && transition_needs_approval(g) && node != g->home) {
+        blocked_await_approval(g, fx, node);
+        *hold = (struct hold){HOLD_APPROVAL, request.kind, node, GROUP_NEVER_MS, ""};
+        SET_TEXT(hold->why, g->blocked_why);
+    }
+    if (hold->name != HOLD_NONE) {
         if (promote && g->wanted == GROUP_WANT_RUNNING && g->owner != GROUP_NOBODY &&
             g->node[node].health.ok == GROUP_YES) {
             /* Although the failover is refused, an unreachable owner now gets fenced or
              * reported. */
             failures_mark_abandoned(g, g->owner, serving_is_owner_lost(g));
         }
-        return err;
+        return holds_refuse(hold, error);
     }
     transition_format_reason(g, transition, ev->u.propose.why, why);
     intent_begin_move(g, fx, intent_from_transition(g, transition, node), why);
@@ -36,22 +45,20 @@ enum baton_err commands_propose_move(
 enum baton_err commands_propose_repair(
     struct group *g, const struct group_event *ev, struct baton_error *error)
 {
-    g->repair = (struct group_repair){ev->u.remediation.why, ev->u.remediation.node,
-                                      ev->u.remediation.remediation};
-    if (group_check_remediation(g, g->repair.node, g->repair.remediation, error) != BATON_OK ||
-        admission_check_repair(g, error) != BATON_OK) {
+    int node = ev->u.remediation.node, remediation = ev->u.remediation.remediation;
+    struct hold_request request = {
+        .kind = HOLD_REPAIR, .node = node, .remediation = remediation, .is_queued = true};
+    struct hold own, *hold = ev->u.remediation.hold != nullptr ? ev->u.remediation.hold : &own;
+
+    if (!group_may_repair(g, node, remediation)) {
+        return baton_fail(error, BATON_REFUSED, "%s does not own the group", g->node[node].name);
+    }
+    g->repair = (struct group_repair){ev->u.remediation.why, node, remediation};
+    if (holds_find(g, &request, hold) != HOLD_NONE) {
         g->repair.why = NULL;
-        return BATON_REFUSED;
+        return holds_refuse(hold, error);
     }
     return BATON_OK;
-}
-
-static const char *describe_unfit_target(const struct group_node *n)
-{
-    if (n->health.ok == GROUP_NO) {
-        return "not healthy";
-    }
-    return n->health.ok == GROUP_UNSURE ? "of unknown health" : "not in state Standby";
 }
 
 /* Returns the failed readiness check that holds a move of a working service back, or NULL. */
@@ -75,41 +82,19 @@ static enum baton_err begin_operator_move(
     const struct group_node *n = &g->node[node];
     const struct group_node *owner = g->owner == GROUP_NOBODY ? NULL : &g->node[g->owner];
     enum group_move_kind kind = GROUP_MOVE_FAILOVER;
+    struct hold_request request = {
+        .kind = HOLD_OPERATOR,
+        .node = node,
+        .forced = force,
+        .fences = fences,
+        .interrupts = true,
+        .failed_check = find_obstacle(g, ev, node)};
 
-    if (n->maintenance.why[0] != '\0') {
-        return baton_fail(
-            error, BATON_REFUSED, "%s: %s; to end the maintenance: baton maintenance %s %s --end",
-            n->name, n->maintenance.why, g->name, n->name);
-    }
     if (force) {
         g->fence_ms = 0; /* A fence that has failed is tried again at once. */
     }
-    if (admission_check_intent(g, (struct group_intent){kind, node, true, fences, force}, error) !=
-        BATON_OK) {
+    if (holds_check(g, &request, error) != BATON_OK) {
         return BATON_REFUSED;
-    }
-    if (!force && owner != NULL && g->rules.n_fences > 0 && group_is_witnessed(g, g->owner)) {
-        return baton_fail(
-            error, BATON_REFUSED,
-            "Baton can't reach %s, but its service still answers another node. To fence %s all the "
-            "same: baton failover %s --to %s --force --reason TEXT",
-            owner->name, owner->name, g->name, n->name);
-    }
-
-    bool is_unfit = n->health.ok != GROUP_YES || n->fsm.state != FSM_STANDBY;
-
-    if (is_unfit && !force) {
-        return baton_fail(
-            error, BATON_REFUSED, "%s is %s: %s. To move there anyway, add --force and --reason",
-            n->name, describe_unfit_target(n),
-            n->health.ok == GROUP_YES ? n->status.why : n->health.why);
-    }
-    if (find_obstacle(g, ev, node) != NULL) {
-        return baton_fail(
-            error, BATON_REFUSED,
-            "%s. Correct that, and check again: baton preflight %s. To move all the same: baton "
-            "failover %s --to %s --force --reason TEXT",
-            find_obstacle(g, ev, node), g->name, g->name, n->name);
     }
     if (owner != NULL && owner->status.running == GROUP_YES && owner->fsm.state == FSM_ACTIVE) {
         bool goes_back = back && n->fsm.state == FSM_STANDBY && n->priority < owner->priority;
@@ -126,30 +111,6 @@ static enum baton_err begin_operator_move(
 
     override_pin_node(g, fx, node);
     return BATON_OK;
-}
-
-/* Refuses a move for lack of a healthy target. Names a node whose health is still unknown, as is
- * common soon after start-up. */
-static enum baton_err refuse_no_target(const struct group *g, struct baton_error *error)
-{
-    for (int i = 0; i < g->n_nodes; i++) {
-        if (i != g->owner && g->node[i].health.ok == GROUP_UNSURE) {
-            return baton_fail(
-                error, BATON_REFUSED,
-                "no node is healthy to take over; whether %s is healthy is not known yet: %s",
-                g->node[i].name, g->node[i].health.why);
-        }
-    }
-    for (int i = 0; i < g->n_nodes; i++) {
-        if (i != g->owner && (g->node[i].status.has_other_data || group_lacks_data(g, i))) {
-            return baton_fail(
-                error, BATON_REFUSED,
-                "no node is healthy to take over; %s: %s. To move all the same: baton failover %s "
-                "--to %s --force --reason TEXT",
-                g->node[i].name, g->node[i].health.why, g->name, g->node[i].name);
-        }
-    }
-    return baton_fail(error, BATON_REFUSED, "no node is healthy to take over");
 }
 
 /* Returns the target of an operator's failback, which also tries an unrepaired node again. */
@@ -201,19 +162,13 @@ static enum baton_err execute_move(
     int node = ev->u.operator.node;
     bool interrupts = progress_is_on_node(g, g->owner) && progress_step_starts(g) &&
                       node != g->owner && g->now_ms - g->operation.began_ms >= GROUP_SILENT_MS;
-    enum baton_err err =
-        interrupts ? admission_check_group(g, true, error) : group_check_move(g, true, error);
+    struct hold_request request = {
+        .kind = HOLD_OPERATOR, .node = GROUP_NOBODY, .interrupts = interrupts};
+    enum baton_err err = holds_check(g, &request, error);
     bool is_only_paused =
         g->wanted == GROUP_WANT_PAUSED && g->blocked == GROUP_BLOCKED_NONE && !group_is_busy(g);
-    bool owner_stays = is_only_paused || group_check_move(g, true, NULL) == BATON_OK;
+    bool owner_stays = (is_only_paused && !g->shadow) || (err == BATON_OK && !interrupts);
 
-    if (g->shadow) {
-        return baton_fail(
-            error, BATON_REFUSED,
-            "this batond runs in shadow mode and takes no action: move %s with your current "
-            "failover tool",
-            g->name);
-    }
     if (owner_stays && is_move_to_owner(g, node, back)) {
         return baton_fail(
             error, BATON_ALREADY, "%s owns the group already", g->node[g->owner].name);
@@ -229,7 +184,8 @@ static enum baton_err execute_move(
         node = back ? find_failback_target(g) : find_failover_target(g, ev);
     }
     if (node == GROUP_NOBODY) {
-        return refuse_no_target(g, error);
+        request.lacks_target = true;
+        return holds_check(g, &request, error);
     }
     if (back && node == g->owner) {
         return baton_fail(

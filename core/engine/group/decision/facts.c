@@ -140,9 +140,8 @@ int facts_find_other_instance(const struct group *g, int node)
  * prerequisite of the service, such as shared storage, has recently failed on all nodes. */
 static bool is_stop_suspended(const struct group *g, int node)
 {
-    bool is_recovering = g->now_ms < g->recovery_ms;
-
-    if (!is_recovering || g->owner == GROUP_NOBODY || group_node_is_clear(&g->node[g->owner])) {
+    if (!group_is_recovering(g) || g->owner == GROUP_NOBODY ||
+        group_node_is_clear(&g->node[g->owner])) {
         return false;
     }
     return node != g->owner || group_find_resource(g, node, GROUP_RESOURCE_FAILED) >= 0;
@@ -243,7 +242,10 @@ static void gather_fitness(
     bool is_rescue = s->runs && node != g->owner;
 
     if (!is_rescue) { /* What forbids a start is no reason to end a rescued instance. */
-        s->backs_off = !is_commanded(intent, node) && timeout_in_start_backoff(g, node);
+        bool is_free = is_commanded(intent, node) ||
+                       (node != g->owner && group_is_hold_lifted(g, HOLD_FAILED_STARTS));
+
+        s->backs_off = !is_free && timeout_in_start_backoff(g, node);
         s->lacks = lacks_prerequisite(g, intent, node);
     }
     s->unhealthy = is_unhealthy(g, intent, node);
@@ -278,7 +280,8 @@ bool facts_is_held(const struct group *g)
 bool facts_has_better_probes(const struct group *g, int node)
 {
     return serving_judge_health(g, g->owner) == GROUP_NO &&
-           serving_judge_health(g, node) != GROUP_NO;
+           (serving_judge_health(g, node) != GROUP_NO ||
+            group_is_hold_lifted(g, HOLD_COMMON_FAULT));
 }
 
 /* Returns the target of a failover that waits for an operator to approve it or to confirm an
@@ -334,7 +337,7 @@ static bool is_stop_only_unseen(const struct group *g, const struct situation *n
 static bool may_fence(
     const struct group *g, const struct group_intent *intent, const struct situation *now)
 {
-    bool is_recovering = g->now_ms < g->recovery_ms && !intent->by_operator;
+    bool is_recovering = group_is_recovering(g) && !intent->by_operator;
 
     if (g->rules.n_fences == 0 || g->now_ms < g->fence_ms) {
         return false;

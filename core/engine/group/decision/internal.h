@@ -6,7 +6,8 @@
  *
  *   decide.c      looks up the matching row, and executes it: begin at decide_run
  *   facts.c       builds the input of the decision table
- *   admission.c   checks whether a move or repair is allowed, and explains a refusal
+ *   holds.c       the table of reasons not to begin a move or repair; hold_*.c have its tests
+ *   admission.c   asks the decision table whether it would make a move or repair
  *   targets.c     orders the targets of a move, and overrules the policy's guards
  *   commands.c    executes the policy's proposals and the operator's commands
  *   wanted.c      pauses, resumes, stops, starts and restarts the group */
@@ -32,13 +33,15 @@ int64_t facts_next_wakeup_ms(const struct group *g);
 
 /* admission.c */
 int admission_find_target(const struct group *g, int except);
-/* Checks whether the decision table would act on this move request. BATON_REFUSED says why not. */
-enum baton_err admission_check_intent(
-    const struct group *g, struct group_intent intent, struct baton_error *error);
-/* Checks whether the decision table would run the remediation in g->repair. */
-enum baton_err admission_check_repair(const struct group *g, struct baton_error *error);
-enum baton_err admission_check_group(
-    const struct group *g, bool by_operator, struct baton_error *error);
+/* What the decision table would do about a request. */
+struct admission_plan {
+    enum hold_name obstacle; /* HOLD_NONE: it would begin the move or the repair */
+    const struct decision_row *row;
+    int node; /* the one that is not confirmed stopped */
+};
+struct admission_plan admission_plan_move(const struct group *g, struct group_intent intent);
+/* For the remediation in g->repair. */
+struct admission_plan admission_plan_repair(const struct group *g);
 
 /* commands.c */
 enum baton_err commands_propose_move(

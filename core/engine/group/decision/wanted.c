@@ -110,8 +110,10 @@ static void start_at_home(struct group *g, struct group_effects *fx, const char 
 
     g->was_owned = false;
     if (g->home != GROUP_NOBODY && g->node[g->home].health.ok != GROUP_NO &&
-        group_check_move(g, true, NULL) == BATON_OK &&
-        admission_check_intent(g, intent, NULL) == BATON_OK) {
+        holds_find(
+            g, &(struct hold_request){.kind = HOLD_OPERATOR, .node = GROUP_NOBODY}, nullptr) ==
+            HOLD_NONE &&
+        admission_plan_move(g, intent).obstacle == HOLD_NONE) {
         intent_begin_move(g, fx, intent, why);
     }
 }
@@ -199,7 +201,9 @@ enum baton_err wanted_restart(struct group *g, const char *why, struct baton_err
     if (g->shadow) {
         return refuse_in_shadow(error);
     }
-    if (group_check_move(g, true, error) != BATON_OK) {
+    if (holds_check(
+            g, &(struct hold_request){.kind = HOLD_OPERATOR, .node = GROUP_NOBODY}, error) !=
+        BATON_OK) {
         return BATON_REFUSED;
     }
     if (g->owner == GROUP_NOBODY || g->node[g->owner].status.running != GROUP_YES) {

@@ -318,6 +318,7 @@ enum baton_err group_process_event(
     group->move_ended = false;
     silence_track_all(group);
     group->sightings = event->sightings;
+    group->lifted_holds = event->lifted_holds;
     group->local_data = event->local_data;
     group->local_mail = event->local_mail;
     if (event->recovery_ms > group->recovery_ms) {

@@ -220,19 +220,6 @@ bool group_alert_requests_move(const struct group *group, int node, enum fsm_eve
     return a->wants == GROUP_MOVE_FAILBACK && is_meant && is_preferred;
 }
 
-/* Refuses a failback to a node with an open alarm, if the policy lets alarms cause failovers. */
-enum baton_err alert_check_failback(const struct group *g, int node, struct baton_error *error)
-{
-    const struct group_alert *alert = group_find_open_alert(g, node);
-
-    if (!g->rules.alert_failover || alert == NULL) {
-        return BATON_OK;
-    }
-    return baton_fail(
-        error, BATON_REFUSED, "%s is reported down by %s%s%.*s: the alarm has not been cleared yet",
-        g->node[node].name, alert->by, alert->name[0] != '\0' ? ", " : "", TITLE(alert->name));
-}
-
 __attribute__((format(printf, 3, 4))) static void set_alert_answer(
     struct group_alert_answer *to, enum group_alert_end end, const char *format, ...)
 {

@@ -362,7 +362,6 @@ void alert_track_owner(struct group *g);
 void alert_expire_move(struct group *g, struct group_effects *fx);
 void alert_cancel_move(struct group *g);
 int64_t alert_next_wakeup_ms(const struct group *g);
-enum baton_err alert_check_failback(const struct group *g, int node, struct baton_error *error);
 
 /* override.c */
 void override_pin_node(struct group *g, struct group_effects *fx, int node);

@@ -373,6 +373,7 @@ void node_apply_probe(struct group *g, struct group_effects *fx, const struct gr
 
     if (outcome == GROUP_OK) {
         h->passed_ms = g->now_ms;
+        h->passed_reply = h->reply;
         needed = is_recheck ? 1 : needed;
     }
 

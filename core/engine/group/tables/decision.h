@@ -99,3 +99,7 @@ const char *decision_server_name(enum decision_server server); /* "" for DECISIO
 /* Formats the decision table as text of at most 80 columns. Like snprintf, writes at most `size`
  * bytes and returns the length needed. */
 size_t decision_print_text(char *buffer, size_t size);
+
+struct text_buffer;
+/* Appends `text` word-wrapped, with all lines beginning at column `indent`. */
+void decision_append_wrapped(struct text_buffer *out, int indent, const char *text);

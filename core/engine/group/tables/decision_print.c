@@ -7,8 +7,7 @@
 #define COLUMNS  80
 #define TEXT_MAX 256
 
-/* Appends `text` word-wrapped, with all lines beginning at column `indent`. */
-static void append_wrapped(struct text_buffer *out, int indent, const char *text)
+void decision_append_wrapped(struct text_buffer *out, int indent, const char *text)
 {
     int column = indent;
 
@@ -56,9 +55,9 @@ static void append_row(struct text_buffer *out, const struct decision_row *row, 
     text_append(
         out, "%3d  %-6s %-10s  ", row->id, decision_operation_name(row->operation),
         decision_server_name(row->server));
-    append_wrapped(out, 24, text);
+    decision_append_wrapped(out, 24, text);
     text_append(out, "     ");
-    append_wrapped(out, 5, row->why);
+    decision_append_wrapped(out, 5, row->why);
 }
 
 size_t decision_print_text(char *buffer, size_t size)
@@ -68,7 +67,7 @@ size_t decision_print_text(char *buffer, size_t size)
     size_t count, section = 0;
 
     rows = decision_rows(&count);
-    append_wrapped(
+    decision_append_wrapped(
         &out, 0,
         "This table selects the next operation of a group. The first row that matches the current "
         "facts decides. Baton runs that row's operation, waits for it to end, and consults the "
@@ -86,7 +85,7 @@ size_t decision_print_text(char *buffer, size_t size)
               "What the facts mean. The active node is the node with the latest grant.\n\n");
     for (unsigned fact = 1; fact < 1u << DECISION_FACTS; fact <<= 1) {
         text_append(&out, "%-14s", decision_fact_name((enum decision_fact)fact));
-        append_wrapped(&out, 14, decision_fact_meaning((enum decision_fact)fact));
+        decision_append_wrapped(&out, 14, decision_fact_meaning((enum decision_fact)fact));
     }
     return out.len;
 }

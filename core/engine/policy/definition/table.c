@@ -144,9 +144,9 @@ static bool starts_resource(const struct policy_table *table, const char *effect
 
 static void read_remediation(lua_State *L, int index, int i)
 {
-    static const char *const keys[] = {"name",        "when", "run",         "attempts",
-                                       "within",      "on",   "requirement", "deadline",
-                                       "last_resort", "",     "pauses",      NULL};
+    static const char *const keys[] = {"name",   "when",        "run",      "attempts",    "within",
+                                       "on",     "requirement", "deadline", "last_resort", "",
+                                       "pauses", "helps",       NULL};
     static const char *const on[] = {"active", "any", NULL};
     struct policy *policy = host_get_policy(L);
     struct group_remediation_rules *rules = &policy->table.rules.remediation[i];
@@ -155,6 +155,7 @@ static void read_remediation(lua_State *L, int index, int i)
 
     table_check_keys(L, index, "a remediation", keys);
     policy->remediation_when_ref[i] = store_function(L, index, "when", "a remediation");
+    policy->repair_helps_ref[i] = store_function(L, index, "helps", "a remediation");
     rules->attempts_max = table_get_int(L, index, "attempts", 2, 1, 1000);
     rules->last_resort = table_get_bool(L, index, "last_resort", false);
     rules->within_ms = table_get_duration_ms(L, index, "within", 60, 0.1);
@@ -397,6 +398,7 @@ void table_read_policy(lua_State *L)
     policy->table_line = line > 0 ? line : 1;
     read_settings(L, index);
     replies_read_meanings(L, index);
+    policy_holds_read(L, index);
     probes_read(L, index);
     resources_read(L, index);
     flag_probe_roles(L, index);

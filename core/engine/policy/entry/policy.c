@@ -272,6 +272,7 @@ static void run_prelude(lua_State *L)
     view_create_objects(L);
     table_register_functions(L);
     replies_register_functions(L);
+    policy_holds_register_functions(L);
     start_record_register_functions(L);
     evidence_register_functions(L);
     sandbox_register_functions(L);

@@ -126,6 +126,8 @@ static uint64_t field_value(const struct policy *policy, const struct host_read 
     case READ_OPERATION:
         return (uint64_t)(uintptr_t)group->operation.row * GROUP_NODES_MAX +
                (uint64_t)group->operation.node;
+    case READ_HOLDS:
+        return group->lifted_holds;
     case READ_SWITCHED_ON:
         return evidence_is_switched_on_by_others(policy, read->node);
     case READ_CONDITIONS:
@@ -202,9 +204,17 @@ void memo_mark_uncacheable(struct policy *policy)
 
 /* ---- Cache entries ------------------------------------------------------------------------ */
 
+static int count_verdicts(const struct policy *policy)
+{
+    const struct policy_table *table = &policy->table;
+
+    return 1 + 3 * table->rules.n_transitions + 2 * table->rules.n_remediations +
+           __builtin_popcountll(table->replaced_holds);
+}
+
 void memo_init(struct policy *policy)
 {
-    int verdicts = 1 + 3 * policy->table.rules.n_transitions + policy->table.rules.n_remediations;
+    int verdicts = count_verdicts(policy);
 
     policy->memo =
         memory_calloc((size_t)verdicts * (size_t)policy->site->n_nodes, sizeof policy->memo[0]);
@@ -213,7 +223,7 @@ void memo_init(struct policy *policy)
 
 void memo_fini(struct policy *policy)
 {
-    int verdicts = 1 + 3 * policy->table.rules.n_transitions + policy->table.rules.n_remediations;
+    int verdicts = count_verdicts(policy);
 
     for (int i = 0; policy->memo != NULL && i < verdicts * policy->site->n_nodes; i++) {
         memory_free(policy->memo[i].read);
@@ -245,6 +255,13 @@ struct host_memo *memo_find(struct policy *policy, enum host_verdict verdict, in
         break;
     case HOST_WHEN_VERDICT:
         row = 1 + 3 * policy->table.rules.n_transitions + index;
+        break;
+    case HOST_REPAIR_VERDICT:
+        row =
+            1 + 3 * policy->table.rules.n_transitions + policy->table.rules.n_remediations + index;
+        break;
+    case HOST_RELEASE_VERDICT:
+        row = count_verdicts(policy) - __builtin_popcountll(policy->table.replaced_holds >> index);
         break;
     }
     return &policy->memo[row * policy->site->n_nodes + node];
@@ -278,6 +295,7 @@ bool memo_get_verdict(
     /* This is the hot path, so copy only the used part of the `why` buffer. */
     verdict->answer = memo->verdict.answer;
     verdict->again_ms = memo->verdict.again_ms;
+    verdict->hold = memo->verdict.hold;
     memcpy(verdict->why, memo->verdict.why, strlen(memo->verdict.why) + 1);
     return true;
 }

@@ -25,11 +25,9 @@ static const char *describe_account(
     const struct policy *policy, int account, char *name, size_t size)
 {
     static const char *const parts[] = {
-        [HOST_RUNTIME] = "the runtime",
-        [HOST_STATUS] = "the status check",
-        [HOST_START] = "the start",
-        [HOST_STOP] = "the stop",
-        [HOST_HEALTH] = "health"};
+        [HOST_RUNTIME] = "the runtime",     [HOST_HOLDS] = "a guard in `holds`",
+        [HOST_STATUS] = "the status check", [HOST_START] = "the start",
+        [HOST_STOP] = "the stop",           [HOST_HEALTH] = "health"};
     const struct group_rules *rules = &policy->table.rules;
     const char *by_default = "the default policy's answer counts meanwhile";
 
@@ -50,6 +48,9 @@ static const char *describe_account(
         return transition->on == FSM_PROMOTE ? by_default : "it counts as false";
     } else {
         snprintf(name, size, "%s", parts[account]);
+    }
+    if (account == HOST_HOLDS) {
+        return "it counts as false";
     }
     return account == HOST_HEALTH ? by_default : "the attempt has failed";
 }

@@ -115,7 +115,7 @@ void verdict_release_coroutine(struct policy *policy)
     lua_pop(policy->L, 1);
 }
 
-/* Calls a policy function with (node, group); leaves three results on its coroutine's stack. */
+/* Calls a policy function with (node, group); leaves four results on its coroutine's stack. */
 static enum baton_err call_function(
     struct policy *policy, int function_ref, int node, struct baton_error *error)
 {
@@ -144,8 +144,8 @@ static enum baton_err call_function(
     switch (host_resume(policy, co, 2, &nresults, &failure)) {
     case RUN_DONE:
         policy->no_result = nresults == 0;
-        if (lua_checkstack(co, 3)) {
-            lua_settop(co, 3);
+        if (lua_checkstack(co, 4)) {
+            lua_settop(co, 4);
         }
         return BATON_OK;
     case RUN_WAITS:
@@ -214,6 +214,8 @@ static enum baton_err compute_verdict(
     if (lua_type(co, 2) == LUA_TSTRING) {
         snprintf(verdict->why, sizeof verdict->why, "%s", lua_tostring(co, 2));
     }
+    verdict->hold =
+        lua_type(co, 4) == LUA_TSTRING ? holds_parse_name(lua_tostring(co, 4)) : HOLD_NONE;
     read_reevaluation_time(policy, verdict);
     return BATON_OK;
 }
@@ -403,6 +405,11 @@ static struct function find_function(const struct policy *policy, enum host_verd
     case HOST_WHEN_VERDICT:
         return (struct function){evaluate_remediation, HOST_WHENS + i,
                                  policy->remediation_when_ref[i], LUA_NOREF};
+    case HOST_REPAIR_VERDICT:
+        return (struct function){evaluate_guard, HOST_RUNTIME, policy->repair_helps_ref[i],
+                                 LUA_NOREF};
+    case HOST_RELEASE_VERDICT:
+        return (struct function){evaluate_guard, HOST_HOLDS, policy->release_ref[i], LUA_NOREF};
     default:
         return (struct function){evaluate_guard, HOST_RUNTIME, policy->helps_ref[i],
                                  policy->fallback_ref[i]};
@@ -417,7 +424,7 @@ static bool is_builtin(const struct policy *policy, enum host_verdict kind, int 
     if (kind == HOST_GUARD_VERDICT) {
         return policy->table.transition[i].is_builtin;
     }
-    return kind == HOST_MOVE_VERDICT;
+    return kind == HOST_MOVE_VERDICT || kind == HOST_REPAIR_VERDICT;
 }
 
 /* Returns true, and writes the reason, if the last function has read a value that is unknown. */
@@ -527,6 +534,18 @@ void policy_evaluate_move(
     struct policy *policy, int index, int node, struct policy_verdict *verdict)
 {
     verdict_evaluate(policy, HOST_MOVE_VERDICT, index, node, verdict, NULL);
+}
+
+void policy_evaluate_repair(
+    struct policy *policy, int index, int node, struct policy_verdict *verdict)
+{
+    verdict_evaluate(policy, HOST_REPAIR_VERDICT, index, node, verdict, nullptr);
+}
+
+enum baton_err policy_evaluate_release(
+    struct policy *policy, enum hold_name name, int node, struct policy_verdict *verdict)
+{
+    return verdict_evaluate(policy, HOST_RELEASE_VERDICT, name, node, verdict, nullptr);
 }
 
 enum baton_err policy_evaluate_health(

@@ -306,13 +306,14 @@ TEST(closed_tripwire_repeats_the_probe_at_once_until_it_is_conclusive)
 
 TEST(a_guard_that_waits_briefly_is_no_refusal)
 {
-    char why[GROUP_TEXT_MAX];
+    struct hold hold;
 
     start_with_server01_active();
     kill_service(0);
     while (sim->now_ms < 17000) {
         sim_run_until(sim, sim->now_ms + 100);
-        ck_assert_msg(!controller_explain_refusal(controller, why, sizeof why), "%s", why);
+        ck_assert_msg(
+            !controller_find_hold(controller, &hold) || hold.name != HOLD_GUARD, "%s", hold.why);
     }
     assert_traced("server01 unhealthy for 2 s");
     tear_down();

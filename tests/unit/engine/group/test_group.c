@@ -520,8 +520,8 @@ TEST(a_server_in_maintenance_is_no_target)
         fixture_command(&s, GROUP_CMD_MAINTENANCE, 1, false, "new disks", &error), BATON_OK);
     ck_traced("server02 Standby → Degraded: maintenance by root: new disks");
     s.group->rules.remediation[0].on_any = true;
-    ck_assert_int_eq(group_check_remediation(s.group, 1, 0, &error), BATON_REFUSED);
-    ck_assert_str_eq(error.text, "server02: maintenance by root: new disks");
+    ck_assert_int_eq(fixture_remediate(&s, 1, 0, &error), BATON_REFUSED);
+    ck_assert_str_eq(error.text, "server02: maintenance by root: new disks (hold maintenance)");
     ck_assert_int_eq(
         fixture_command(&s, GROUP_CMD_MAINTENANCE, GROUP_NOBODY, false, "x", &error),
         BATON_INVALID);

@@ -65,7 +65,7 @@ TEST(an_alarm_moves_nothing_by_itself)
     ck_assert_str_eq(s.group->alerts.done, answer.text);
     ck_assert_int_eq(s.group->alerts.heard_ms, s.now_ms);
     ck_assert(!group_alert_requests_move(s.group, 1, FSM_PROMOTE));
-    ck_assert_int_eq(group_check_takeover(s.group, 1, FIXTURE_FAILOVER, &error), BATON_REFUSED);
+    ck_assert_int_eq(fixture_check_move(&s, 1, FIXTURE_FAILOVER, &error), BATON_REFUSED);
     fixture_advance(&s, 60000);
     fixture_expect(
         &s, "[alert] server01 is down, says prometheus; the policy does not let alarms move the "
@@ -76,7 +76,7 @@ TEST(an_alarm_moves_nothing_by_itself)
 TEST(alarm_moves_the_group_from_a_healthy_owner_if_the_policy_allows_it)
 {
     set_up_alert_moves();
-    ck_assert_int_eq(group_check_takeover(s.group, 1, FIXTURE_FAILOVER, NULL), BATON_REFUSED);
+    ck_assert_int_eq(fixture_check_move(&s, 1, FIXTURE_FAILOVER, NULL), BATON_REFUSED);
     send_alarm(0);
     ck_answer(GROUP_ALERT_WANTED, "failover");
     ck_assert(group_alert_requests_move(s.group, 1, FSM_PROMOTE));
@@ -165,11 +165,11 @@ TEST(failback_waits_until_all_alarms_of_the_node_are_closed)
     send_alert(true, 0, "MailDown#2", INT64_MIN);
     send_alert(false, 0, "MailDown#1", INT64_MIN);
     ck_answer(GROUP_ALERT_NOTHING, "another alarm of server01 is still open: MailDown");
-    ck_assert_int_eq(group_check_takeover(s.group, 0, FIXTURE_FAILBACK, &error), BATON_REFUSED);
+    ck_assert_int_eq(fixture_check_move(&s, 0, FIXTURE_FAILBACK, &error), BATON_REFUSED);
     ck_assert_msg(
         strcmp(
             error.text, "server01 is reported down by prometheus, MailDown: the alarm has not been "
-                        "cleared yet") == 0,
+                        "cleared yet (hold alarm)") == 0,
         "%s", error.text);
     send_alert(false, 0, "MailDown#2", INT64_MIN);
     ck_answer(GROUP_ALERT_WANTED, "failback");

@@ -108,11 +108,12 @@ TEST(node_that_cannot_store_its_token_is_the_last_choice)
         &(struct group_event){.kind = GROUP_EV_VERDICT,
                               .u.verdict = {.node = 0, .healthy = GROUP_NO, .why = "smtp failed"}},
         NULL);
-    ck_assert_int_eq(group_check_takeover(s.group, 1, FIXTURE_FAILOVER, &error), BATON_REFUSED);
+    ck_assert_int_eq(fixture_check_move(&s, 1, FIXTURE_FAILOVER, &error), BATON_REFUSED);
     ck_assert_str_eq(
-        error.text, "server02 could not store its fencing token, so server03 is preferred");
+        error.text,
+        "server02 could not store its fencing token, so server03 is preferred (hold no_token)");
     report_token(2, GROUP_UNKNOWN, 1, 0);
-    ck_assert_int_eq(group_check_takeover(s.group, 1, FIXTURE_FAILOVER, &error), BATON_OK);
+    ck_assert_int_eq(fixture_check_move(&s, 1, FIXTURE_FAILOVER, &error), BATON_OK);
     fixture_end(&s);
 }
 

@@ -362,7 +362,7 @@ unsigned condition_gather_facts(const struct group *g, int node, int resource)
     facts |= fact_if(CONDITION_IF_UPGRADE, is_upgraded);
     facts |= fact_if(CONDITION_IF_DEAD, report->crashed || report->lost_processes || is_looping);
     if (condition_is_expected(g, node, resource)) {
-        facts |= fact_if(CONDITION_IF_OUTAGE, g->now_ms < g->recovery_ms);
+        facts |= fact_if(CONDITION_IF_OUTAGE, group_is_recovering(g));
         facts |= fact_if(CONDITION_IF_STARTED, is_started);
         facts |=
             fact_if(CONDITION_IF_PROBE_FAILED, condition_find_failed_probe(g, node, resource) >= 0);

@@ -424,7 +424,7 @@ static bool answers_clients(const struct group *g, int node)
         const struct group_health *health = &g->node[node].health.probe[i];
 
         if (g->rules.probe[i].response_timeout_ms > 0 &&
-            health->reply == GROUP_REPLY_SERVES_CLIENTS && health->status != GROUP_FAIL) {
+            health->passed_reply == GROUP_REPLY_SERVES_CLIENTS && health->status != GROUP_FAIL) {
             return serving_judge_health(g, node) != GROUP_NO;
         }
     }

@@ -155,11 +155,15 @@ bool standing_is_working(const struct group *g, int node)
     return serving_works(g, node) && !serving_lacks_requirement(g, node);
 }
 
-/* Returns true if the service is down, and Baton has not tried to start it on `node` since. */
+/* Returns true if the service is down, and Baton has not tried to start it on `node` since. Once
+ * the hold of a common fault has ended, an old try no longer counts. */
 static bool is_untried(const struct group *g, int node)
 {
-    return g->down_since_ms != GROUP_NEVER_MS &&
-           g->node[node].standing.attempt_ms < g->down_since_ms;
+    int64_t attempt_ms = g->node[node].standing.attempt_ms;
+    bool is_outdated =
+        (g->lifted_holds >> HOLD_COMMON_FAULT & 1) != 0 && g->now_ms - attempt_ms >= GROUP_KEEP_MS;
+
+    return g->down_since_ms != GROUP_NEVER_MS && (attempt_ms < g->down_since_ms || is_outdated);
 }
 
 bool standing_has_untried_target(const struct group *g, int except)
@@ -538,7 +542,8 @@ bool standing_is_common(const struct group *g, int node)
 {
     const struct group_failure *failure = &g->node[node].standing.kept;
 
-    if (failure->why[0] == '\0' || g->owner == GROUP_NOBODY || g->owner == node) {
+    if (failure->why[0] == '\0' || g->owner == GROUP_NOBODY || g->owner == node ||
+        group_is_hold_lifted(g, HOLD_COMMON_FAULT)) {
         return false;
     }
     return failure->passed_epoch == 0 && g->node[g->owner].health.ok != GROUP_YES &&

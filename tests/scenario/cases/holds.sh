@@ -1,0 +1,56 @@
+#!/bin/bash
+# The judgement holds: each has a name in default.lua, ends by itself while clients are down, and can be dropped or
+# replaced. tests/unit/engine/group/test_holds.c crosses the engine's holds with each kind of move.
+# shellcheck source=tests/scenario/cases/common
+. "$(dirname "$0")/common"
+
+RESOURCES='<unit name="shop.service" port="80" page="/health"/>'
+use() { echo "return policy { $1 }" | configure -; }
+plays() { echo "return scenario 'holds' { $1 }" | simulate >output || fail "$(cat policy.lua output)"; }
+shows() { grep -qE -- "$1" timeline || fail "no '$1' in: $(tail -n 30 timeline)"; }
+
+"$baton" fsm --holds --json | jq -r '.rows[] | select(.class == "judgement").name' | sort >judgements
+sed -n '/^    holds = {/,/^    }/s/^ *\([a-z_]*\) *= [^{].*/\1/p' "$root/policies/default.lua" | sort | diff judgements - ||
+    fail "default.lua must name each judgement hold"
+
+for name in $("$baton" fsm --holds --json | jq -r '.rows[] | select(.class != "judgement").name'); do
+    use "holds = { $name = false }"
+    says "policy.lua:1: holds: $name is a (safety|rule) hold, which no policy can change" simulate baton.xml crash server01
+done
+use 'holds = { common = false }'
+says "there is no hold 'common'; there are: common_fault" simulate baton.xml crash server01
+use 'holds = { common_fault = "soon" }'
+says "policy.lua:1: .*common_fault" simulate baton.xml crash server01
+
+# The service fails on both servers, and server01 is then repaired in silence.
+common='at(60, break_service "server01", break_service "server02"), at(500, recover_service "server01")'
+use ''
+plays "$common, expect.moves { exactly = 1 }, ends(800)"
+shows "DOWN, because the hold common_fault keeps back a failover to server01 for at most 4. min"
+plays "$common, expect.serves('server01', { at = '1h' }), expect.never 'a broken promise', ends '1h'"
+shows "the hold common_fault has ended, because clients are still down"
+use 'holds = { common_fault = "5m" }'
+plays "$common, expect.owner('server02', { at = 900 }), expect.serves('server01', { at = 1400 }), ends(1400)"
+use 'holds = { common_fault = service_down_for(1000) }'
+plays "$common, expect.owner('server02', { at = 1000 }), expect.serves('server01', { at = 1400 }), ends(1400)"
+use 'holds = { common_fault = function() error "a mistake" end }'
+echo "return scenario 'an error' { $common, expect.serves('server01', { at = '1h' }), ends '1h' }" | simulate >output
+shows "FAILED +no policy error: .*a guard in .holds.*a mistake"
+shows "ok +server01 to serve"
+use 'holds = { common_fault = false }'
+plays "$common, expect.serves('server01', { at = 800 }), expect.never 'a broken promise', ends(800)"
+
+# holds NAME FAULTS SIGN: the hold keeps that sign of a repair or move out of the timeline, until a policy drops it.
+holds() {
+    use "$extra"
+    plays "$2, expect.not_logged('$3', { from = 60 }), ends(240)"
+    shows "hold $1"
+    use "$extra holds = { $1 = false }"
+    plays "$2, expect.logged('$3', { from = 60 }), ends(240)"
+}
+extra=''
+holds open_sessions 'at(60, overload())' "restart in place"
+holds client_path 'at(60, steal_address())' "failover begins"
+holds cut_off 'at(60, cut("controller", "gateway"), cut("controller", "server01"), crash "server01")' "failover begins"
+holds shared_outage 'at(60, fill_share "server01", fill_share "server02", break_service "server01")' "restart in place"
+holds outside_cause 'at(60, close_firewall "server01")' "restart in place"
