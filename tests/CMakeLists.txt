@@ -2,6 +2,9 @@
 # with "-" for each slash and space. The default target builds no tests and needs none of their dependencies.
 pkg_check_modules(CHECK IMPORTED_TARGET check)
 
+# A test often judges a call by its trace, and not by its result.
+add_compile_options(-Wno-unused-result)
+
 add_custom_target(unit)
 foreach(folder lab live windows unit fuzz bench)
   add_subdirectory(${folder})

@@ -150,7 +150,7 @@ void actions_failover(struct control_client *client, const struct command *comma
     struct baton_error error;
 
     if (meant != NULL) {
-        baton_fail(
+        baton_set_error(
             &error, BATON_NOT_FOUND,
             "%s is a server, not a group. To move there: baton failover %s --to %s", command->group,
             client->control->setup.n_controllers == 1 ? meant->name : "GROUP", command->group);
@@ -198,11 +198,11 @@ static void schedule_drill(
 
     format_requester(client, command, by, sizeof by);
     if (command->at == NULL) {
-        controller_cancel_drill(controller, by, command->reason, &error);
+        (void)controller_cancel_drill(controller, by, command->reason, &error);
     } else if (
         datetime_parse_future(command->at, world->ops->wall_ms(world), &at_ms, &error) ==
         BATON_OK) {
-        controller_schedule_drill(controller, at_ms, by, command->reason, &error);
+        (void)controller_schedule_drill(controller, at_ms, by, command->reason, &error);
     }
     if (error.code != BATON_OK) {
         control_send_failure(client, &error);
@@ -410,7 +410,7 @@ static void record_reload(const struct control_async *async)
         if (setup->reload_was_skipped != NULL && setup->reload_was_skipped(setup->reload_arg, i)) {
             continue;
         }
-        controller_run_command(
+        (void)controller_run_command(
             setup->controller[i], GROUP_CMD_RELOAD, GROUP_NOBODY, false, async->by,
             async->reason[0] != '\0' ? async->reason : NULL, &ignored);
     }

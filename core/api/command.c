@@ -110,14 +110,14 @@ static enum baton_err parse_time(
                          name);
     }
     if (!in_query) {
-        datetime_parse_until(text, wall_ms, at_ms, &why);
+        (void)datetime_parse_until(text, wall_ms, at_ms, &why);
     } else if (strcmp(name, "until") == 0) {
-        datetime_parse_end(text, wall_ms, at_ms, &why);
+        (void)datetime_parse_end(text, wall_ms, at_ms, &why);
     } else {
-        datetime_parse_past(text, wall_ms, at_ms, &why);
+        (void)datetime_parse_past(text, wall_ms, at_ms, &why);
     }
     if (why.code == BATON_OK && *at_ms <= 0) {
-        baton_fail(&why, BATON_INVALID, "%.100s is in the past", text);
+        baton_set_error(&why, BATON_INVALID, "%.100s is in the past", text);
     }
     return why.code == BATON_OK
                ? BATON_OK

@@ -80,7 +80,7 @@ static void fail_remote_group(
     const char *member = forward_find_member(control, name, true, error);
 
     if (member != NULL) {
-        baton_fail(
+        baton_set_error(
             error, BATON_ELSEWHERE, "the controller %s runs %s now: ask there", member, name);
     }
 }
@@ -97,7 +97,7 @@ static void fail_unknown_group(
         names_append(known, sizeof known, json_string_value(item));
     }
     json_decref(names);
-    baton_fail(
+    baton_set_error(
         error, BATON_NOT_FOUND, "no group \"%.64s\"; known groups: %s", name,
         known[0] == '\0' ? "none" : known);
 }
@@ -115,7 +115,7 @@ struct controller *control_find_group(
     if (control_is_pool_group(control, name)) {
         fail_remote_group(control, name, error);
     } else if (collect_find_awaited(control, name) != NULL) {
-        baton_fail(
+        baton_set_error(
             error, BATON_NOT_FOUND,
             "%s is not guarded: its data is not on the share yet. See: baton status %s", name,
             name);

@@ -133,7 +133,7 @@ enum baton_err tokens_reload(struct tokens *tokens, struct baton_error *error)
 {
     tokens->count = 0;
     tokens->load_error = (struct baton_error){0};
-    read_token_file(tokens, &tokens->load_error);
+    (void)read_token_file(tokens, &tokens->load_error);
     return check_loaded(tokens, error);
 }
 

@@ -8,7 +8,7 @@
 
 #include <stdarg.h>
 
-enum baton_err {
+enum [[nodiscard]] baton_err {
     BATON_OK = 0,
     BATON_REFUSED,   /* the request is valid, but not allowed in the current state */
     BATON_INVALID,   /* invalid configuration, policy or request */
@@ -32,6 +32,9 @@ struct baton_error {
  * baton_fail(error, BATON_INVALID, "%s:%d: …", file, line)`. Truncates a long message. */
 enum baton_err baton_fail(struct baton_error *error, enum baton_err code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+
+/* Like baton_fail, for a caller that does not return the code. */
+#define baton_set_error(...) ((void)baton_fail(__VA_ARGS__))
 
 /* Shows clang's analyzer, which sees one file at a time, that baton_fail returns `code`. */
 #ifdef __clang_analyzer__

@@ -24,13 +24,13 @@ static const char *find_file(const struct config *config, const char *name)
 static bool is_file_safe(const char *file, const struct stat *info, struct baton_error *error)
 {
     if (!trust_accepts_uid(info->st_uid)) {
-        baton_fail(
+        baton_set_error(
             error, BATON_INVALID, "%.200s belongs to user %u; chown it to root", file,
             (unsigned)info->st_uid);
         return false;
     }
     if ((info->st_mode & (trust_is_credential(file) ? 037 : 077)) != 0) {
-        baton_fail(
+        baton_set_error(
             error, BATON_INVALID, "%.200s is accessible to other users (mode %04o); chmod 600",
             file, (unsigned)info->st_mode & 07777);
         return false;
@@ -48,7 +48,7 @@ static bool read_first_line(
     size_t len = err == BATON_OK ? strcspn(file.text, "\r\n") : 0;
 
     if (err != BATON_OK) {
-        baton_fail(error, err, "%.200s: %s", path, file.why);
+        baton_set_error(error, err, "%.200s: %s", path, file.why);
     } else if (is_stored && !is_file_safe(path, &file.status, error)) {
         err = BATON_INVALID;
     } else if (len == 0) {

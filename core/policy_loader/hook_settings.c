@@ -135,11 +135,11 @@ static void check_lines(
         wrong = check_line(settings, strsep(&rest, "\n"));
     }
     if (wrong != NULL) {
-        baton_fail(mistake, BATON_INVALID, "%s:%d: %s", settings->path, settings->line, wrong);
+        baton_set_error(mistake, BATON_INVALID, "%s:%d: %s", settings->path, settings->line, wrong);
     } else if (
         settings->group != NULL &&
         names_find(NAMES_OF(config->group, config->n_groups), settings->group) < 0) {
-        baton_fail(
+        baton_set_error(
             mistake, BATON_NOT_FOUND, "%s:%d: there is no group %s, so the hook never acts",
             settings->path, settings->group_line, settings->group);
     }
@@ -165,7 +165,7 @@ enum baton_err hook_settings_check(
     if (err == BATON_OK) {
         check_lines(config, &settings, file.text, mistake);
     } else if (err == BATON_INVALID || err == BATON_LIMIT) {
-        baton_fail(mistake, err, "%s: %s", settings.path, file.why);
+        baton_set_error(mistake, err, "%s: %s", settings.path, file.why);
     }
     text_file_wipe(&file);
     return mistake->code;

@@ -25,7 +25,7 @@ json_t *json_file_read(int fd, size_t max, json_error_t *why)
 {
     struct text_file file;
 
-    text_file_read_fd(fd, (struct text_file_options){.max = max}, &file);
+    (void)text_file_read_fd(fd, (struct text_file_options){.max = max}, &file);
     return parse_file(&file, why);
 }
 
@@ -33,7 +33,7 @@ json_t *json_file_load(const char *path)
 {
     struct text_file file;
 
-    text_file_read(path, (struct text_file_options){.max = STATE_FILE_MAX}, &file);
+    (void)text_file_read(path, (struct text_file_options){.max = STATE_FILE_MAX}, &file);
     return parse_file(&file, NULL);
 }
 

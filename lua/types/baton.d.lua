@@ -23,6 +23,7 @@
 ---@field status "ok"|"failed"|"unknown"|"resting"
 ---@field last "ok"|"failed"|"unknown"  the latest result, even if `status` has not changed yet
 ---@field refused boolean  the connection was rejected, or mail that another node accepts
+---@field reply string     what the latest result says, such as "ok", "limited" or "error"
 ---@field run integer      how many consecutive times the probe has returned its current result
 ---@field latency number   seconds that the latest probe took
 ---@field value number     the last measurement. A clock probe stores the offset in seconds. An smtp or http probe
@@ -171,6 +172,7 @@ param = {}
 ---@field transitions? table<string|integer, Transition|Transition[]|false>|false  the automatic moves
 ---@field only_if? Guard|table<string|integer, Guard|false>  one or more extra conditions for every automatic move
 ---@field remediation? table<string|integer, Remediation|Remediation[]|false>|false  the repairs to try before a move
+---@field holds? table<string, Duration|Guard|boolean>  changes to the judgement holds; see baton-holds(7)
 ---@field checks? table<string|integer, Check|false>  checks that must pass before Baton reports a standby as ready
 ---@field cluster? Check[]              the columns of `baton status --servers`
 ---@field init? Step[]                  the steps of `baton init`, which sets up a fresh installation
@@ -205,6 +207,7 @@ function policy(spec) end
 ---   pass. For a probe of the service, the default is 60 seconds, or twice `every` if that is longer
 ---@field on? "all"|"active"|"others"  the nodes to probe (default: "all"; for a resource's probe, "active")
 ---@field via? "node"|"floating"  probe the node's own address, or the first floating address (default: "node")
+---@field replies? table<integer|string, string>  the meaning of an http, mail or exec probe's codes; see baton-policy(7)
 
 probe = {}
 

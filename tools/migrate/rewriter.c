@@ -93,7 +93,7 @@ static int lua_rewriter_feed(lua_State *L)
     limits_charge(L, (lua_Integer)(len / BYTES_PER_CHARGE));
     if (rewriter->in_len + len > REWRITE_BYTES_MAX) {
         rewriter_fini(rewriter);
-        baton_fail(
+        baton_set_error(
             &error, BATON_LIMIT, "the file is larger than %ld MiB; change its paths by hand",
             REWRITE_BYTES_MAX >> 20);
         return push_failure(L, &error);

@@ -89,7 +89,7 @@ bool idempotency_admit(struct control_client *client, const char *text)
         return true;
     }
     if (text[0] == '\0' || strlen(text) > API_KEY_MAX) {
-        baton_fail(
+        baton_set_error(
             &error, BATON_INVALID, "an Idempotency-Key must have 1 to %d characters", API_KEY_MAX);
         control_send_failure(client, &error);
         return false;

@@ -328,7 +328,7 @@ static bool admit_command(
     struct baton_error error;
 
     if (group != NULL && group->epoch != command->epoch) {
-        baton_fail(
+        baton_set_error(
             &error, BATON_REFUSED,
             "%s has moved since you read its status: its epoch is %lld, not %lld; check the "
             "status, and decide again",

@@ -202,7 +202,7 @@ static enum baton_err bind_unix_socket(struct api_socket *to, int *out, struct b
     bound = bind(fd, (struct sockaddr *)&address, sizeof address);
     umask(mask);
     if (bound != 0 || lstat(to->path, &status) != 0) {
-        baton_fail(
+        baton_set_error(
             error, BATON_IO, "%s: can't make the control socket: %s", to->path, strerror(errno));
         close(fd);
         return BATON_IO;
@@ -229,7 +229,7 @@ enum baton_err api_socket_open(struct api *api, const char *path, struct baton_e
     socket->listener = evconnlistener_new(
         base, NULL, NULL, LEV_OPT_CLOSE_ON_FREE | LEV_OPT_CLOSE_ON_EXEC, SOMAXCONN, fd);
     if (socket->listener == NULL) {
-        baton_fail(error, BATON_IO, "%s: can't listen: %s", path, strerror(errno));
+        baton_set_error(error, BATON_IO, "%s: can't listen: %s", path, strerror(errno));
         close(fd);
         return BATON_IO;
     }

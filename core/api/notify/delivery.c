@@ -19,7 +19,7 @@ static bool format_settings(
     text_append(out, DEADLINE "%s", receiver->settings);
     for (int i = 0; i < receiver->n_secrets; i++) {
         if (!secret_read(config, receiver->secret[i].value, value, why, sizeof why)) {
-            baton_fail(error, BATON_IO, "%s", why);
+            baton_set_error(error, BATON_IO, "%s", why);
             return false;
         }
         text_append(out, "%s = %s\n", receiver->secret[i].name, value);

@@ -35,18 +35,18 @@ const char *forward_find_member(
     const char *member = roster_find_controller(roster, group);
 
     if (mirror_error(roster->mirror) != NULL) {
-        baton_fail(
+        baton_set_error(
             error, BATON_ELSEWHERE,
             "the controller %s can't reach etcd, and does not know whether another one runs %s",
             self, group);
     } else if (member == NULL || strcmp(member, self) == 0) {
-        baton_fail(error, BATON_ELSEWHERE, "no controller runs %s at the moment", group);
+        baton_set_error(error, BATON_ELSEWHERE, "no controller runs %s at the moment", group);
     } else if (!roster_can_call(roster, member)) {
-        baton_fail(
+        baton_set_error(
             error, BATON_ELSEWHERE, "the controller %s runs %s, but is still starting: ask there",
             member, group);
     } else if (!is_command && mirror_is_overloaded(roster->mirror)) {
-        baton_fail(error, BATON_LIMIT, OVERLOADED, member);
+        baton_set_error(error, BATON_LIMIT, OVERLOADED, member);
     } else {
         return member;
     }
@@ -132,10 +132,11 @@ static void serve_request(void *arg, struct relay_job *job, json_t *request)
 
     client->job = job;
     if (!roster_has_lease(roster)) {
-        baton_fail(&error, BATON_ELSEWHERE, "the controller %s has just given up its groups", self);
+        baton_set_error(
+            &error, BATON_ELSEWHERE, "the controller %s has just given up its groups", self);
         control_send_failure(client, &error);
     } else if (!json_bool_at(request, "is_command") && mirror_is_overloaded(forward->mirror)) {
-        baton_fail(&error, BATON_LIMIT, OVERLOADED, self);
+        baton_set_error(&error, BATON_LIMIT, OVERLOADED, self);
         control_send_failure(client, &error);
     } else if (json_object_get(request, "status") != NULL) {
         send_status(client, json_object_get(request, "status"));

@@ -198,11 +198,23 @@ static void describe_down(struct outcome *outcome)
 
 static bool has_ready_standby(const struct outcome *outcome)
 {
-    json_t *status = status_json_group(outcome->controller, outcome->world);
-    bool has_one = json_array_size(json_object_get(status, "ready")) > 0;
+    json_auto_t *status = status_json_group(outcome->controller, outcome->world);
 
-    json_decref(status);
-    return has_one;
+    return json_array_size(json_object_get(status, "ready")) > 0;
+}
+
+/* Names a guess of Baton's own that keeps a move or a repair back at the end of the run. */
+static void describe_hold(struct outcome *outcome)
+{
+    struct hold hold;
+    char text[CONTROLLER_HOLD_TEXT_MAX];
+
+    if (outcome->controller != nullptr && controller_find_hold(outcome->controller, &hold) &&
+        holds_get_row(hold.name)->class == HOLD_JUDGEMENT) {
+        controller_format_hold(
+            outcome->controller, &hold, world_now_ms(outcome->world) - outcome->played_ms, text);
+        text_append(&outcome->text, " T%s.", text + 1);
+    }
 }
 
 /* Adds what limits the next failover, or a failback that is still to come. */
@@ -241,6 +253,7 @@ static void describe_prospect(struct outcome *outcome)
             g->node[guard.node].name, format_wait(outcome, guard.again_ms, time),
             strchr(g->rules.transition[guard.transition].name, ',') + 2);
     }
+    describe_hold(outcome);
 }
 
 static void describe_served(struct outcome *outcome)

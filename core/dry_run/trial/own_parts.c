@@ -158,10 +158,10 @@ json_t *own_parts_inspect(const struct simulation *simulation)
     for (int i = 0; i < TRIALS_MAX && has_more; i++) {
         has_more = false;
         limits_reset_budget(policy);
-        host_call_protected(policy, run_trial, &has_more, &ignored);
+        (void)host_call_protected(policy, run_trial, &has_more, &ignored);
     }
     limits_reset_budget(policy);
-    host_call_protected(policy, read_lists, own, &ignored);
+    (void)host_call_protected(policy, read_lists, own, &ignored);
     list_probes_and_repairs(policy, own);
     policy_free(policy);
     group_free(group);

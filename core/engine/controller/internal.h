@@ -716,3 +716,14 @@ void hook_failures_stop(struct controller *c);
 void housekeeping_start(struct controller *c, int node);
 void housekeeping_end(struct housekeeping *work);
 void housekeeping_cancel(struct controller *c, int node);
+
+/* For an event that reports a fact, which the group never refuses. */
+static inline void dispatch_fact(struct controller *c, const struct group_event *event)
+{
+    (void)dispatch_event(c, event, nullptr);
+}
+
+static inline void settle_fact(struct controller *c, const struct group_event *event)
+{
+    (void)settle_event(c, event, nullptr);
+}

@@ -6,7 +6,7 @@
 
 /* ---- Events: the input of group_process_event ---- */
 
-enum group_event_kind {
+enum group_event_kind : uint8_t {
     GROUP_EV_TICK = 0,    /* the time from group_next_wakeup_ms has been reached */
     GROUP_EV_AWOKE,       /* this process was suspended, so its probe results are stale */
     GROUP_EV_OBSERVED,    /* a probe has returned a result */
@@ -28,7 +28,7 @@ enum group_event_kind {
     GROUP_EV_START_RECORD,  /* the saved resource start commands changed; only journalled */
 };
 
-enum group_command {
+enum group_command : uint8_t {
     GROUP_CMD_FAILOVER = 0, /* move to `node`; GROUP_NOBODY: to the best healthy node */
     GROUP_CMD_FAILBACK,     /* move to the preferred healthy node */
     GROUP_CMD_PAUSE,
@@ -48,7 +48,7 @@ enum group_command {
 };
 
 /* How the group has handled an alarm from a monitoring system. */
-enum group_alert_end {
+enum group_alert_end : uint8_t {
     GROUP_ALERT_NOTED = 0, /* the alarm is only recorded: the policy lets no alarm cause a move */
     GROUP_ALERT_NOTHING,   /* no move is needed, or the alarm is out of date */
     GROUP_ALERT_REFUSED,   /* the group is paused or blocked */
@@ -181,7 +181,7 @@ struct group_event {
 
 /* Notifications for administrators. The name of each (see group_notice_name) is also the name of a
  * directory of hooks, `hooks/EVENT.d`. */
-enum group_notice {
+enum group_notice : uint8_t {
     GROUP_NOTICE_TRANSITION = 0, /* a node has changed its state */
     GROUP_NOTICE_FAILOVER,       /* a failover or an operator's move begins */
     GROUP_NOTICE_FAILBACK,       /* a failback begins */
@@ -212,7 +212,7 @@ enum group_notice {
 };
 #define GROUP_NOTICES 22 /* number of notices that run hooks */
 
-enum group_record_kind {
+enum group_record_kind : uint8_t {
     /* The following kinds of records are stored in the journal. */
     GROUP_REC_TRANSITION = 0,
     GROUP_REC_MOVE_BEGIN,
@@ -273,7 +273,7 @@ static inline bool group_record_is_step(const struct group_record *record)
            record->kind == GROUP_REC_STEP_END;
 }
 
-enum group_effect_kind {
+enum group_effect_kind : uint8_t {
     GROUP_DO_RECORD = 0,   /* write a journal record; reply with RECORDED or UNRECORDED */
     GROUP_DO_RUN,          /* run one attempt of a step; reply with STEP_ENDED */
     GROUP_DO_CANCEL,       /* cancel the running step; no reply is expected */

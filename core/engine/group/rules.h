@@ -35,14 +35,14 @@
 
 /* Selects the nodes on which a probe runs. On other nodes the probe is inactive: it has no result
  * and does not affect the node's health. */
-enum group_probe_on {
+enum group_probe_on : uint8_t {
     GROUP_ON_ALL = 0,
     GROUP_ON_OWNER,  /* probe only the group's owner, also while it is starting */
     GROUP_ON_OTHERS, /* probe all nodes except the owner */
 };
 
 /* The role that a probe gets from its constructor in Lua. A probe's name decides nothing. */
-enum group_probe_role {
+enum group_probe_role : uint8_t {
     GROUP_ROLE_NONE,      /* any other probe, such as one of the service */
     GROUP_ROLE_LOGIN,     /* probe.login, probe.ssh */
     GROUP_ROLE_HEARTBEAT, /* probe.heartbeat, probe.ping of the node */
@@ -193,7 +193,7 @@ static inline bool group_has_hot_standby(const struct group_rules *rules)
 }
 
 /* Journalled phases of a drill, which is a test move to a standby and back (controller/drill.c). */
-enum group_drill {
+enum group_drill : uint8_t {
     GROUP_DRILL_PLANNED = 0,
     GROUP_DRILL_CANCELLED, /* the planned drill was cancelled */
     GROUP_DRILL_BEGAN,
@@ -229,14 +229,14 @@ struct group_open_move {
 
 /* Whether resources may be running on a node. Only GROUP_CLEAR rules that out. The other values
  * differ in the evidence needed to clear the node (belief.c). The journal stores these numbers. */
-enum group_belief {
+enum group_belief : uint8_t {
     GROUP_NO_RECORD = 0,
     GROUP_MAY_RUN,   /* a resource was started or seen on the node */
     GROUP_UNCHECKED, /* the node was stopped before a pause, and needs a new status check */
     GROUP_CLEAR,
 };
 
-enum group_answer {
+enum group_answer : uint8_t {
     GROUP_UNSURE = 0,
     GROUP_YES,
     GROUP_NO
@@ -267,7 +267,7 @@ struct group_failure {
 #define GROUP_FAILED_HOOKS_MAX 16
 
 /* The journal stores these numbers. */
-enum group_hook_state {
+enum group_hook_state : uint8_t {
     GROUP_HOOK_CURED = 0, /* the hook has succeeded since, or was removed */
     GROUP_HOOK_FAILED,
     GROUP_HOOK_RETRIED, /* it has failed, and is repeated while its epoch lasts */
@@ -283,7 +283,7 @@ struct group_failed_hook {
 };
 
 /* What an operator wants of a group. decision/wanted.c has the transitions. */
-enum group_wanted {
+enum group_wanted : uint8_t {
     GROUP_WANT_RUNNING = 0,
     GROUP_WANT_STOPPED, /* Baton keeps the service stopped on all nodes */
     GROUP_WANT_PAUSED,  /* Baton leaves the service as it is */

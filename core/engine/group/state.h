@@ -5,7 +5,7 @@
 #include "engine/group/rules.h"
 #include "engine/group/tables/decision.h"
 
-enum group_outcome {
+enum group_outcome : uint8_t {
     GROUP_UNKNOWN = 0,
     GROUP_OK,
     GROUP_FAIL
@@ -44,7 +44,7 @@ static inline bool group_probe_warns(const struct group_rules *rules, const stru
     return h->last == GROUP_OK && (outcome == GROUP_REPLY_WARNS || outcome == GROUP_REPLY_FAILS);
 }
 
-enum group_resource_state {
+enum group_resource_state : uint8_t {
     GROUP_RESOURCE_UNKNOWN = 0, /* no status check has reported the resource yet */
     GROUP_RESOURCE_STOPPED,     /* no job and no process of the resource exists */
     GROUP_RESOURCE_STARTING,    /* queued or activating */
@@ -269,7 +269,7 @@ static inline bool group_node_is_clear(const struct group_node *node)
     return node->status.belief == GROUP_CLEAR;
 }
 
-enum group_move_kind {
+enum group_move_kind : uint8_t {
     GROUP_MOVE_NONE = 0,
     GROUP_MOVE_FAILOVER,    /* the owner has failed, or the group has no owner */
     GROUP_MOVE_FAILBACK,    /* from a healthy owner to a preferred node */
@@ -280,7 +280,7 @@ enum group_move_kind {
     GROUP_MOVE_START,       /* first start of the group, on the preferred healthy node */
 };
 
-enum group_step_kind {
+enum group_step_kind : uint8_t {
     GROUP_STEP_ASK = 0, /* run the hooks that may veto a planned move */
     GROUP_STEP_STOP,    /* stop one resource */
     GROUP_STEP_STATUS,  /* check the status of all resources */
@@ -295,12 +295,12 @@ enum group_step_kind {
     GROUP_STEP_DRAIN, /* empty the node's own mail queue; the action is an enum group_drain */
 };
 
-enum group_drain {
+enum group_drain : uint8_t {
     GROUP_DRAIN_OPEN = 0, /* clients still send mail: deliver what is queued now */
     GROUP_DRAIN_CLOSED,   /* the queue must become empty */
 };
 
-enum group_step_status {
+enum group_step_status : uint8_t {
     GROUP_STEP_PENDING = 0,
     GROUP_STEP_RECORDING, /* waiting for the journal to write the step's record */
     GROUP_STEP_RUNNING,
@@ -404,7 +404,7 @@ struct group_move {
     struct group_step_state *steps; /* array of group.steps_max entries */
 };
 
-enum group_blocked { /* why the group can't move */
+enum group_blocked : uint8_t { /* why the group can't move */
     GROUP_BLOCKED_NONE = 0,
     GROUP_BLOCKED_SPLIT_BRAIN, /* several nodes serve, and no record names the owner */
     GROUP_BLOCKED_UNCONFIRMED, /* a node can't be confirmed stopped */
@@ -416,7 +416,7 @@ enum group_blocked { /* why the group can't move */
 };
 #define GROUP_BLOCKED_REASONS (GROUP_BLOCKED_ASK + 1)
 
-enum group_phase {
+enum group_phase : uint8_t {
     GROUP_SETTLING = 0,
     GROUP_RUNNING
 };

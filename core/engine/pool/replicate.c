@@ -30,7 +30,7 @@ static void complete_writes(struct pool_group *group)
         }
         if (waits) {
             ended.refused = true;
-            baton_fail(
+            baton_set_error(
                 &ended.error, BATON_REFUSED, "group %s now belongs to another controller",
                 pool_group_site(group)->group);
         }

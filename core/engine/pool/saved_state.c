@@ -149,8 +149,10 @@ static json_t *failed_hooks_to_json(const struct group_memory *memory, const str
     return all;
 }
 
-/* The observations travel in a field of their own. A member of version 3.3 would take their line
- * for a part of group.kept, and lose those values. */
+/* The observations travel in a field of their own. During an upgrade, a member of version 4.0 may
+ * take the group over. It reads them only there, and without them would move a service off its
+ * data.
+ */
 static void add_start_record(json_t *object, const char *record)
 {
     size_t len;
@@ -362,7 +364,7 @@ static bool is_counter_in_range(int64_t value)
 void saved_state_parse(const char *text, const struct site *group, struct group_memory *memory)
 {
     json_error_t error;
-    json_t *object = json_loads(text, JSON_REJECT_DUPLICATES, &error);
+    json_auto_t *object = json_loads(text, JSON_REJECT_DUPLICATES, &error);
     const char *owner = json_string_value(json_object_get(object, "owner"));
     const char *token = json_string_value(json_object_get(object, "token"));
 
@@ -380,7 +382,6 @@ void saved_state_parse(const char *text, const struct site *group, struct group_
             "the group state that another controller saved in etcd can't be read: %.100s",
             object == NULL ? error.text
                            : "the saved state has another format version, or is damaged");
-        json_decref(object);
         return;
     }
     memory->token = token != NULL ? strtoull(token, NULL, 16) : 0;
@@ -416,5 +417,4 @@ void saved_state_parse(const char *text, const struct site *group, struct group_
             "does not serve",
             owner);
     }
-    json_decref(object);
 }

@@ -264,7 +264,7 @@ json_t *journal_read_history(
     json_t *rows = NULL;
 
     if (store_open_read_only(file, &store, error) == BATON_OK) {
-        store_query_history(store, query, &rows, error);
+        (void)store_query_history(store, query, &rows, error);
     }
     store_close(store);
     return rows;

@@ -256,7 +256,7 @@ void journal_close(struct journal *j)
         }
         pthread_mutex_unlock(&j->mutex);
     }
-    worker_restore_files(j, NULL);
+    (void)worker_restore_files(j, NULL);
     worker_flush_probes(j);
     worker_renew_seal(j);
     while (j->done != NULL) {

@@ -36,7 +36,7 @@ static int parse_state(const char *name)
 {
     enum fsm_state state = FSM_UNKNOWN;
 
-    fsm_state_parse(name, &state, NULL);
+    (void)fsm_state_parse(name, &state, NULL);
     return (int)state;
 }
 
@@ -145,7 +145,7 @@ char *journal_read_start_record(const char *file, const char *group)
     char *text = NULL;
 
     if (store_open_read_only(file, &store, &ignored) == BATON_OK) {
-        load_start_commands(store, group, &text, &ignored);
+        (void)load_start_commands(store, group, &text, &ignored);
     }
     store_close(store);
     return text;

@@ -66,7 +66,7 @@ enum baton_err worker_restore_files(struct journal *j, struct baton_error *error
     }
     if (restored) {
         j->needs_seal = true;
-        baton_fail(
+        baton_set_error(
             &notice, BATON_IO,
             "journal %s was deleted or replaced while batond was running: batond wrote a new one "
             "with all its records; any file that replaced it is kept beside it (.found)",

@@ -28,21 +28,21 @@ static json_t *read_own_file(const char *path, struct baton_error *error)
     json_t *json = NULL;
 
     if (access(path, F_OK) != 0) {
-        baton_fail(error, BATON_NOT_FOUND, "%s: %s", path, strerror(errno));
+        baton_set_error(error, BATON_NOT_FOUND, "%s: %s", path, strerror(errno));
         return NULL;
     }
     /* `why` would advise root to make the file its own. */
     if (trust_find_untrusted_owner(path) != 0 ||
         !trust_check_path(path, TRUST_FILE, why, sizeof why)) {
-        baton_fail(error, BATON_REFUSED, "%s: another user could have written it", path);
+        baton_set_error(error, BATON_REFUSED, "%s: another user could have written it", path);
         return NULL;
     }
     if (text_file_read(path, (struct text_file_options){.max = COPY_MAX}, &file) != BATON_OK) {
-        baton_fail(error, BATON_IO, "%s: %s", path, file.why);
+        baton_set_error(error, BATON_IO, "%s: %s", path, file.why);
     } else if (file.status.st_uid != geteuid()) {
-        baton_fail(error, BATON_REFUSED, "%s: belongs to another user", path);
+        baton_set_error(error, BATON_REFUSED, "%s: belongs to another user", path);
     } else if ((json = json_loadb(file.text, file.len, 0, NULL)) == NULL) {
-        baton_fail(error, BATON_INVALID, "%s: is damaged", path);
+        baton_set_error(error, BATON_INVALID, "%s: is damaged", path);
     }
     free(file.text);
     return json;

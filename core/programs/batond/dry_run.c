@@ -78,7 +78,7 @@ static json_t *simulate(
         return reload_preview(daemon, &dry_run, request->force, error);
     }
     if (index < 0) {
-        baton_fail(
+        baton_set_error(
             error, BATON_ELSEWHERE, "this batond no longer has the group %s", request->group);
         return NULL;
     }
@@ -147,7 +147,7 @@ static void on_pipe_closed(struct bufferevent *pipe, short what, void *arg)
 
     (void)what;
     if (json_object_get(response, "error") != NULL) {
-        baton_fail(
+        baton_set_error(
             &error, (enum baton_err)json_int_at(response, "code"), "%s",
             json_text_at(response, "error"));
         json_decref(response);
@@ -181,7 +181,7 @@ static void on_steps_read(void *arg, json_t *steps, const struct baton_error *fa
 
     (void)failed; /* The report then says that no time was measured. */
     if (!start_child(arg, steps)) {
-        baton_fail(&error, BATON_IO, "can't start the dry run: %s", strerror(errno));
+        baton_set_error(&error, BATON_IO, "can't start the dry run: %s", strerror(errno));
         finish_job(arg, NULL, &error);
     }
     json_decref(steps);

@@ -56,9 +56,9 @@ static enum baton_err try_new_user(struct daemon *daemon, struct baton_error *er
         _exit(is_good ? 0 : 1);
     }
     if (child < 0) {
-        baton_fail(error, BATON_IO, "can't try the configured user: %s", strerror(errno));
+        baton_set_error(error, BATON_IO, "can't try the configured user: %s", strerror(errno));
     } else if (waitpid(child, &status, 0) != child || status != 0) {
-        baton_fail(error, BATON_REFUSED, "%.*s", (int)sizeof result->text - 1, result->text);
+        baton_set_error(error, BATON_REFUSED, "%.*s", (int)sizeof result->text - 1, result->text);
     }
     if (result != MAP_FAILED) {
         munmap(result, sizeof *result);

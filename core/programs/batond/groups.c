@@ -185,7 +185,7 @@ void daemon_attach_group(
     /* Multiples of the golden ratio spread the probe phases evenly for any number of groups. */
     setup.phase = position * 0.6180339887 - floor(position * 0.6180339887);
     /* On error the readiness check reports the time of the last drill as unknown. */
-    journal_last_planned_move(journal, group->name, &setup.drilled_ms, &ignored);
+    (void)journal_last_planned_move(journal, group->name, &setup.drilled_ms, &ignored);
     free(journal);
     slot->controller = controller_new(&setup);
     *loaded = (struct daemon_policy){NULL, NULL};

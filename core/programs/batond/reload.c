@@ -154,7 +154,7 @@ static void forget_machines(
         if (now == NULL ||
             (!group->node[i].identity.stranger &&
              !reload_keeps_machine(slot->daemon, &group->node[i], &was->node[i], now))) {
-            controller_run_command(
+            (void)controller_run_command(
                 controller, GROUP_CMD_CONFIRM_STOPPED, i, true, "the reload",
                 now == NULL ? "the node is removed"
                             : "the node's address now names another machine, and the old one was "
@@ -162,7 +162,7 @@ static void forget_machines(
                 NULL);
         }
         if (now == NULL) {
-            controller_run_command(
+            (void)controller_run_command(
                 controller, GROUP_CMD_MAINTAINED, i, false, "the reload", "the node is removed",
                 NULL);
         }
@@ -225,7 +225,7 @@ static void detach_groups(struct daemon *daemon, const struct config *config)
 
         if (wanted == NULL) {
             daemon_log(daemon, WORLD_INFO, name, "Baton no longer guards the group");
-            controller_run_command(
+            (void)controller_run_command(
                 daemon->controller[i], GROUP_CMD_REMOVE, GROUP_NOBODY, false, "the reload", NULL,
                 NULL);
             daemon_remove_group(daemon, i);

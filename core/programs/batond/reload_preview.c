@@ -142,7 +142,7 @@ static json_t *preview_group(
     json_t *before = NULL, *after = NULL, *report = NULL, *parts = NULL, *changes;
 
     if (daemon_open_simulation(config, name, &dry_run.edited, error) == BATON_OK && !is_new) {
-        daemon_open_simulation(
+        (void)daemon_open_simulation(
             index >= 0 ? daemon->group[index]->config : daemon->config, name, &dry_run.simulation,
             error);
     }

@@ -137,9 +137,9 @@ static void on_inspected(void *arg, json_t *inspection, const struct baton_error
 
     trial->daemon->machines = json_object_get(inspection, "machines");
     if (failed != NULL) {
-        baton_fail(&error, failed->code, "can't inspect the edit: %s", failed->text);
+        baton_set_error(&error, failed->code, "can't inspect the edit: %s", failed->text);
     } else if (json_object_get(inspection, "refusal") != NULL) {
-        baton_fail(&error, BATON_REFUSED, "%s", json_text_at(inspection, "refusal"));
+        baton_set_error(&error, BATON_REFUSED, "%s", json_text_at(inspection, "refusal"));
         trial->hides_failure = true;
     } else if (reload_apply(trial->daemon, trial->checked, &error) == BATON_OK) {
         error.code = BATON_OK;
@@ -178,7 +178,7 @@ static void on_check_exited(void *arg, const struct child_result *result)
             char how[200];
 
             child_format_exit(result, how, sizeof how);
-            baton_fail(&error, BATON_IO, "the check of the new policies failed: %s", how);
+            baton_set_error(&error, BATON_IO, "the check of the new policies failed: %s", how);
         }
         finish_reload(trial, &error);
         return;
@@ -200,7 +200,7 @@ static void on_check_timeout(evutil_socket_t fd, short what, void *arg)
     (void)what;
     child_kill(trial->child);
     trial->child = NULL;
-    baton_fail(
+    baton_set_error(
         &error, BATON_TIMEOUT, "the check of the new policies timed out after %d s",
         TRIAL_TIMEOUT_S + TRIAL_GROUP_S * trial->daemon->config->config->n_groups);
     finish_reload(trial, &error);
@@ -335,7 +335,7 @@ void reload_trial_free(struct reload_trial *trial)
     if (trial == NULL) {
         return;
     }
-    baton_fail(&error, BATON_REFUSED, "batond is exiting");
+    baton_set_error(&error, BATON_REFUSED, "batond is exiting");
     answer_requests(&trial->waiters, &error, "");
     answer_requests(&trial->next_waiters, &error, "");
     trial->pending = false;

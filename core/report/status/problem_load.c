@@ -36,7 +36,7 @@ void problem_find_load(const json_t *group, json_t *problems)
         APPEND(
             problem.cause,
             "The service is full: on %s, %s. Baton does not restart it, as that would end those "
-            "sessions.",
+            "sessions (hold open_sessions).",
             problem.subject, get_string(full, "detail"));
         APPEND(
             problem.advice,

@@ -91,7 +91,7 @@ static void build_fault_list(void *arg)
         player_reset(player, SEQUENCE_ONE);
         /* simulate until one of the pooled controllers has acquired the group */
         while (more && run_get_controller(player->run) == NULL) {
-            run_next_event(player->run, SCENARIO_TAIL_MS, &more, &list_job->error);
+            (void)run_next_event(player->run, SCENARIO_TAIL_MS, &more, &list_job->error);
         }
         list_job->bound_ms = setup->bound_ms > 0
                                  ? setup->bound_ms

@@ -290,7 +290,7 @@ static char *find_misdirected_stop(struct player *player, const char *text, int6
     char *command_text = NULL;
     int n;
 
-    run_scenario_text(player, text, false, &scenario, &run, &error);
+    (void)run_scenario_text(player, text, false, &scenario, &run, &error);
     n = run == NULL ? 0 : run_get_entries(run, &entry);
     for (int i = 0; i < n && command_text == NULL; i++) {
         if (entry[i].at_ms == at_ms &&

@@ -36,7 +36,7 @@ int64_t inject_next_due_ms(const struct run *run)
 static void schedule_delayed_action(struct run *run, int64_t at_ms, int event)
 {
     if (run->n_pending == RUN_PENDING_MAX) {
-        baton_fail(
+        baton_set_error(
             &run->failed, BATON_LIMIT, "%s:%d: more than %d delayed actions are pending",
             run->scenario->file,
             event >= 0 ? run->scenario->event[event].line : run->scenario->line, RUN_PENDING_MAX);
@@ -223,10 +223,10 @@ static void send_operator_command(
 
     if (begins && action->ends_ms >= 0) {
         until_ms = world->ops->wall_ms(world) + action->ends_ms - run->sim->now_ms;
-        controller_start_maintenance(
+        (void)controller_start_maintenance(
             instance->controller, action->node, until_ms, "operator", reason, refused);
     } else {
-        controller_run_command(
+        (void)controller_run_command(
             instance->controller, action->command, action->node, action->force, "operator", reason,
             refused);
     }
@@ -248,12 +248,12 @@ static void run_operator_command(struct run *run, const struct scenario_action *
     instance_format_name(run, instance, who, sizeof who);
     line = trace_add_entry(run, &entry, "%s", text);
     if (run->instance[instance].controller == NULL) {
-        baton_fail(
+        baton_set_error(
             &refused, BATON_IO, "%s %s", who,
             instance_is_running(&run->instance[instance]) ? "does not control the group now"
                                                           : "is down");
     } else if (sim_is_daemon_hung(run->sim, run->instance[instance].place)) {
-        baton_fail(&refused, BATON_IO, "%s does not answer", who);
+        baton_set_error(&refused, BATON_IO, "%s does not answer", who);
     } else {
         send_operator_command(run, &run->instance[instance], action, &refused);
     }

@@ -22,7 +22,7 @@ static void on_group_acquired(void *arg, int group, bool known, struct group_mem
     trace_add_entry(
         run, &(struct run_entry){.kind = RUN_DAEMON, .node = GROUP_NOBODY, .level = WORLD_INFO},
         "%s takes the group", sim_place_name[instance->place]);
-    instance_create_controller(instance, pool_world(instance->pool), memory, &run->failed);
+    (void)instance_create_controller(instance, pool_world(instance->pool), memory, &run->failed);
 }
 
 static void on_group_lost(void *arg, int group, const char *why)

@@ -181,7 +181,7 @@ char *text_file_load(const char *path, struct text_file_options options, struct 
     enum baton_err err = text_file_read(path, options, &file);
 
     if (err != BATON_OK) {
-        baton_fail(error, err, "%s: %s", path, file.why);
+        baton_set_error(error, err, "%s: %s", path, file.why);
     }
     return file.text;
 }

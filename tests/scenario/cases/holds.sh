@@ -51,6 +51,6 @@ holds() {
 extra=''
 holds open_sessions 'at(60, overload())' "restart in place"
 holds client_path 'at(60, steal_address())' "failover begins"
-holds cut_off 'at(60, cut("controller", "gateway"), cut("controller", "server01"), crash "server01")' "failover begins"
+holds cut_off 'at(60, cut("controller", "gateway"), cut("controller", "server01"), crash "server01")' "not confirmed stopped"
 holds shared_outage 'at(60, fill_share "server01", fill_share "server02", break_service "server01")' "restart in place"
 holds outside_cause 'at(60, close_firewall "server01")' "restart in place"

@@ -1,15 +1,49 @@
 #!/bin/bash
 # Crosses the replies of a page and of a check with their callers. The periodic probe, a start, the witness and preflight
-# must all reach the same outcome.
+# must all reach the same outcome. The simulator has no preflight, so that runs on the loopback.
 # shellcheck source=tests/scenario/cases/common
 . "$(dirname "$0")/common"
 
 # write CALLER EVENTS: writes a scenario, which `cross` plays.
 write() { echo "return scenario '$1' { set { failback = false }, $2, ends(110) }" >"story-$1.lua"; }
 
+# The server answers with the status in the file `code`, and prints its port.
+python3 -u - >port <<'PYTHON' &
+from http.server import BaseHTTPRequestHandler, HTTPServer
+class Page(BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.send_response(int(open('code').read()))
+        self.end_headers()
+    def log_message(self, *arguments): pass
+server = HTTPServer(('127.0.0.1', 0), Page)
+print(server.server_port)
+server.serve_forever()
+PYTHON
+server=$!
+trap 'kill $server; rm -rf "$work"' EXIT
+# shellcheck source=tests/wait
+. "$root/tests/wait"
+wait_for test -s port || exit 2
+
+# preflight CODE FIELDS: prints the result of the check `probes` on a local node.
+preflight() {
+    local attributes="port='$(<port)' page='$page'"
+    [ "$probe" = web_page ] || attributes="check='exit $1'"
+    echo "$1" >code
+    echo "return policy { probes = { disk = false, $probe = { fall = 1, $2 } } }" >local.lua
+    cat >local.xml <<XML
+<baton><state directory="state"/><lua directory="$root/lua"/><group name="web"><fencing-tokens keep="no"/>
+  <resources><commands name="web" start="true" stop="true" status="true" $attributes/></resources><policy file="local.lua"/>
+  <node name="server01" address="127.0.0.1"><local/></node><node name="server02" address="127.0.0.2"><ssh port="1"/></node>
+</group></baton>
+XML
+    BATON_SOCKET=none "$baton" preflight --config local.xml --json >preflight.json
+    jq -r '[.. | objects | select(.name == "probes" and .node == "server01")][0] | { ok: "pass", fail: "fail" }[.outcome]' preflight.json
+}
+
 # cross pass|fail REPLY CODE FIELDS: the resource's $probe, with those fields, gets that code.
 cross() {
-    local answer="url_answers('/', '', { on = NODE, status = $3 })" seen running starting checked
+    local answer="url_answers('/', '', { on = NODE, status = $3 })" seen running starting
     [ "$probe" = web_page ] || answer="command_prints('shop-check', '', { on = NODE, code = $3 })"
     configure - <<LUA
 local function tell(node)
@@ -20,16 +54,16 @@ return policy { probes = { $probe = { $4 }, teller = probe.custom { run = tell, 
 LUA
     if [ "$1" = pass ]; then
         seen="the reply is $2, ok" running="expect.active('server01', { from = 30, to = 110 })"
-        starting="expect.active('server02', { from = 90, to = 110 })" checked="expect.not_logged '$probe: '"
+        starting="expect.active('server02', { from = 90, to = 110 })"
     else
         seen="the reply is $2, failed" running="expect.logged 'restart in place'"
-        starting="expect.failing_over('server02', { from = 90, to = 110 })" checked="expect.logged '$probe: '"
+        starting="expect.failing_over('server02', { from = 90, to = 110 })"
     fi
     rm -f story-*.lua
     write periodic "at(60, ${answer/NODE/\'server01\'}), expect.logged '$seen', $running"
     write start "at(60, ${answer/NODE/\'server02\'}), at(70, failover()), $starting"
-    write preflight "at(0, pass_check('server01', 'clock'), ${answer/NODE/\'server01\'}), $checked"
     "$baton" simulate --all baton.xml story-*.lua >output 2>&1 || fail "$probe, $3 $4: $(grep -A 3 FAILED output || tail output)"
+    [ "$(preflight "$3" "$4")" = "$1" ] || fail "$probe, $3 $4: preflight does not $1: $(cat preflight.json)"
     [ "$probe" = web_page ] || return 0
 
     # A controller outside the clients' network has a standby request the page.
@@ -39,7 +73,7 @@ LUA
     "$baton" simulate --all baton.xml story-witness.lua >output 2>&1 || fail "$probe, $3 $4: $(grep -A 3 FAILED output || tail output)"
 }
 
-RESOURCES='<unit name="web.service" port="80" page="/health"/>' probe=web_page
+RESOURCES='<unit name="web.service" port="80" page="/health"/>' probe=web_page page=/health
 cross pass ok 200 ''
 cross pass redirect 302 ''
 cross fail error 404 ''
@@ -53,7 +87,7 @@ cross pass warning 500 'replies = { ["500-599"] = "warning" }'
 cross fail error 429 'expect = 200'
 cross fail error 503 'expect = 200'
 
-RESOURCES='<unit name="web.service" port="80" page="/"/>'
+RESOURCES='<unit name="web.service" port="80" page="/"/>' page=/
 cross pass misfit 404 ''
 
 RESOURCES='<unit name="web.service" check="shop-check"/>' probe=check

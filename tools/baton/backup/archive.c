@@ -224,7 +224,7 @@ static json_t *read_manifest(int archive, int64_t *size, struct tar *tar)
     *size = backup_copy(tar->output, text, MANIFEST_MAX, sum);
     tar_finish(tar);
     lseek(text, 0, SEEK_SET);
-    text_file_read_fd(
+    (void)text_file_read_fd(
         text, (struct text_file_options){.max = MANIFEST_MAX, .form = TEXT_FILE_BYTES}, &file);
     manifest = json_loadb(file.text, file.len, JSON_REJECT_DUPLICATES, NULL);
     free(file.text);

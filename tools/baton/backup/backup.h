@@ -38,7 +38,7 @@ struct backup {
 };
 
 /* Stores an error and evaluates to false. All functions with a `struct backup` fail this way. */
-#define backup_fail(backup, code, ...) (baton_fail(&(backup)->error, code, __VA_ARGS__), false)
+#define backup_fail(backup, code, ...) (baton_set_error(&(backup)->error, code, __VA_ARGS__), false)
 
 /* ---- files.c ---- */
 

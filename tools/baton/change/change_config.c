@@ -37,7 +37,7 @@ static bool edit_setting(struct change *change, char **text, struct xml_span set
     const char *value = find_setting(change->wizard.args, name);
 
     if (value == NULL) {
-        baton_fail(
+        baton_set_error(
             &change->wizard.error, BATON_INVALID,
             "the fence needs the setting \"%s\" for %s. Add: --set %s=VALUE", name,
             change->wizard.server->name, name);

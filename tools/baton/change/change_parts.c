@@ -384,7 +384,7 @@ static int confirm_parts(const struct parts *parts)
     bool has_fence = wizard->has_fence || parts->power_index >= 0;
 
     if (has_fence && json_is_false(json_object_get(change_get_status(change, 0), "has_fence"))) {
-        baton_fail(
+        baton_set_error(
             &wizard->error, BATON_REFUSED,
             "%s has this fence, but batond does not use it. Run: baton reload",
             change->group[0]->file);

@@ -294,7 +294,7 @@ static bool save_pair(struct issue *issue, const struct pair *pair)
         certificate_save(format_path(issue, pair, "pem"), pair->certificate);
 
     if (!good) {
-        baton_fail(
+        baton_set_error(
             &issue->error, BATON_IO, "can't write %s: %s. Correct that and run this again",
             issue->path, strerror(errno));
     }

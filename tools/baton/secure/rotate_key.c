@@ -48,7 +48,8 @@ struct step {
     bool expects_refusal;
 };
 
-#define rotation_fail(rotation, ...) (baton_fail(&(rotation)->error, BATON_IO, __VA_ARGS__), false)
+#define rotation_fail(rotation, ...)                                                               \
+    (baton_set_error(&(rotation)->error, BATON_IO, __VA_ARGS__), false)
 
 /* ---- Files ---- */
 

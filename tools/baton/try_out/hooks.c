@@ -226,7 +226,7 @@ int command_hooks(const struct args *args)
         ok = false;
     }
     add_custom_events(config, events, &ok);
-    hooks_find_user(NULL, true, &user, NULL);
+    (void)hooks_find_user(NULL, true, &user, NULL);
     const char *default_user = user.name[0] != '\0' ? user.name : "the user of batond";
 
     result = json_pack(

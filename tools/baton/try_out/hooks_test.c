@@ -246,7 +246,7 @@ static void set_hook_user(struct test *test, uid_t daemon)
     if (config->hooks_user == NULL) {
         uid_t fallback = geteuid() == 0 ? daemon : geteuid();
 
-        hooks_find_user(NULL, false, &user, NULL);
+        (void)hooks_find_user(NULL, false, &user, NULL);
         config->hooks_user = config_adopt_text(
             config, user.name[0] != '\0' ? strdup(user.name) : context_user_name(fallback));
         live_set_config(test->context.front.behind, config);

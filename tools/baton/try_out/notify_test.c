@@ -14,7 +14,7 @@ static bool send_test(
 
     json_decref(message);
     if (request != 0 && !context_await(context, request, &result)) {
-        baton_fail(
+        baton_set_error(
             error, BATON_IO, "%s:%d: the test message was not delivered: %s", context->config->file,
             receiver->line, result.detail);
     }

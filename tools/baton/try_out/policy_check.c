@@ -544,7 +544,7 @@ int command_policy_check(const struct args *args)
     }
     if (args->config == NULL) {
         override_settings(args, &bare, pair);
-        simulation_load_example(
+        (void)simulation_load_example(
             simulate_find_policy(args->arg[0]), args->lua, pair, bare.n_params, &simulation,
             &error);
     } else if (open_group(args, &simulation, &error) == BATON_OK) {

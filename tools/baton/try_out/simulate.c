@@ -336,7 +336,7 @@ static int run_scenarios(const struct args *args, const char *file, char **scena
     }
     if (fflush(stdout) != 0 || ferror(stdout)) {
         code = BATON_IO; /* output is incomplete, e.g. on a full disk */
-        baton_fail(&error, code, "the output can't be written: %s", strerror(errno));
+        baton_set_error(&error, code, "the output can't be written: %s", strerror(errno));
     }
     if (isatty(STDERR_FILENO) == 1) { /* the duration varies, so only a terminal gets it */
         fprintf(stderr, "took %.2f s\n", (double)(client_now_ms() - begun_ms) / 1000);

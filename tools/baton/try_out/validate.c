@@ -408,7 +408,7 @@ int command_validate(const struct args *args)
     check.main_file = find_main_file(args, check.target);
     check.warnings = json_array();
     if (check_files(&check, &error) == BATON_OK && check.skipped == NULL) {
-        ask_daemon(&check, &error);
+        (void)ask_daemon(&check, &error);
     } else if (error.code != BATON_OK && args->as == NULL && !is_xml(check.main_file)) {
         text_join(
             error.text, sizeof error.text, "\n",

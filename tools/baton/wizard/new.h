@@ -158,7 +158,7 @@ struct wizard {
 extern volatile sig_atomic_t new_interrupted;
 
 /* Stores an error in `wizard->error` and evaluates to false. All wizard functions fail this way. */
-#define new_fail(wizard, code, ...) (baton_fail(&(wizard)->error, code, __VA_ARGS__), false)
+#define new_fail(wizard, code, ...) (baton_set_error(&(wizard)->error, code, __VA_ARGS__), false)
 
 /* Prints the preflight checks that did not pass, and returns how many of them prevent the setup. */
 int new_report_checks(struct wizard *wizard, const json_t *checks);

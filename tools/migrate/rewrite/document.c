@@ -134,7 +134,7 @@ static void on_xml_error(void *arg, xmlErrorPtr found)
     const char *message = found->message != NULL ? found->message : "";
 
     if (found->level == XML_ERR_FATAL && error->code == BATON_OK) {
-        baton_fail(
+        baton_set_error(
             error, BATON_INVALID, "line %d: not well-formed: %.*s", found->line,
             (int)strcspn(message, "\n"), message);
     }
@@ -145,7 +145,7 @@ static void on_doctype(void *arg, const xmlChar *name, const xmlChar *id, const 
     xmlParserCtxt *parser = arg;
 
     (void)name, (void)id, (void)url;
-    baton_fail(
+    baton_set_error(
         parser->_private, BATON_INVALID, "line %d: the file has a DOCTYPE, which is refused",
         parser->input->line);
     xmlStopParser(parser);
@@ -163,7 +163,7 @@ static enum baton_err check_xml(const char *text, struct baton_error *error)
                       parser, text, (int)strlen(text), NULL, "UTF-8",
                       XML_PARSE_NONET | XML_PARSE_IGNORE_ENC);
     if (error->code == BATON_OK && !parser->wellFormed) {
-        baton_fail(error, BATON_INVALID, "line 1: not well-formed");
+        baton_set_error(error, BATON_INVALID, "line 1: not well-formed");
     }
     xmlFreeParserCtxt(parser);
     return error->code;

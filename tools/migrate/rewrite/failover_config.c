@@ -63,7 +63,7 @@ static struct element find_setting(
     for (const char *at = document->text; token_next(document, &at, &token);) {
         element = token.kind == TOKEN_TAG ? parse_tag(&token) : (struct element){0};
         if (has_name(&element, name) && found.name != NULL) {
-            baton_fail(
+            baton_set_error(
                 error, BATON_INVALID, "line %d: <%s> appears twice, also in line %d",
                 document_find_line(document, element.name), name,
                 document_find_line(document, found.name));
@@ -72,7 +72,7 @@ static struct element find_setting(
         found = has_name(&element, name) ? element : found;
     }
     if (found.name != NULL && !found.is_empty && found.end[1] != '/') {
-        baton_fail(
+        baton_set_error(
             error, BATON_INVALID, "line %d: <%s> must contain only text",
             document_find_line(document, found.name), name);
     }
@@ -110,7 +110,7 @@ static int read_is_enabled(const struct document *document, struct baton_error *
     int is_enabled = text != NULL && text[0] != '\0' ? strcasecmp(text, "true") == 0 : -1;
 
     if (is_enabled == 0 && strcasecmp(text, "false") != 0 && error->code == BATON_OK) {
-        baton_fail(
+        baton_set_error(
             error, BATON_INVALID, "line %d: <IsEnabled> is \"%.40s\", and neither True nor False",
             document_find_line(document, element.name), text);
     }
@@ -200,11 +200,13 @@ static void write_setting(
         return;
     }
     if (!document_is_printable(value)) {
-        baton_fail(error, BATON_INVALID, "<%s> can't be set: the value is not valid UTF-8", name);
+        baton_set_error(
+            error, BATON_INVALID, "<%s> can't be set: the value is not valid UTF-8", name);
         return;
     }
     if (element.name == root.name) {
-        baton_fail(error, BATON_INVALID, "the root element <%s> can't hold the settings", name);
+        baton_set_error(
+            error, BATON_INVALID, "the root element <%s> can't hold the settings", name);
         return;
     }
     out = open_memstream(&content, &len);
@@ -244,7 +246,7 @@ enum baton_err failover_config_edit(
             error);
     }
     if (error->code == BATON_OK) {
-        document_write(&document, out, out_len, error);
+        (void)document_write(&document, out, out_len, error);
     }
     failover_config_fini(&now);
     free(document.text);

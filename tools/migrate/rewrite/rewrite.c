@@ -139,11 +139,11 @@ static void replace(
     struct edit *edit, enum token_kind kind, const char *begin, const char *end, const wchar_t *to)
 {
     if (kind == TOKEN_CDATA && wcsstr(to, L"]]>") != NULL) {
-        baton_fail(
+        baton_set_error(
             edit->error, BATON_INVALID,
             "the new path contains \"]]>\", which is not allowed in a CDATA section");
     } else if (ftell(edit->out) > 2 * REWRITE_BYTES_MAX) {
-        baton_fail(edit->error, BATON_LIMIT, "the new paths make the file too large");
+        baton_set_error(edit->error, BATON_LIMIT, "the new paths make the file too large");
     }
     fwrite(edit->copied, 1, (size_t)(begin - edit->copied), edit->out);
     for (; *to != '\0' && edit->error->code == BATON_OK; to++) {

@@ -48,7 +48,7 @@ void dispatch_start_record(struct controller *c, int64_t now_ms)
         c->start_record.changed = false;
         /* placeholder until record_queue_add assigns the real journal sequence number */
         c->start_record.seq = INT64_MAX;
-        process_event(c, &event, NULL);
+        (void)process_event(c, &event, NULL);
     }
 }
 
@@ -63,7 +63,7 @@ static void report_stall(struct controller *c, int64_t now_ms)
 
         event.now_ms = c->awoke_ms = now_ms;
         event.u.awoke.stalled_ms = stalled_ms;
-        process_event(c, &event, NULL);
+        (void)process_event(c, &event, NULL);
     }
 }
 

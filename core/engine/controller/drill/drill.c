@@ -36,7 +36,7 @@ void drill_report(
     event.u.drill.what = what;
     event.u.drill.node = node;
     event.u.drill.text = text;
-    dispatch_event(c, &event, NULL);
+    dispatch_fact(c, &event);
 }
 
 static void end_drill(struct controller *c, enum group_drill what, const char *text)

@@ -139,7 +139,7 @@ void controller_handle_alert(
     event.u.alert.since_ms =
         alert->since_ms == 0 ? INT64_MIN
                              : event.now_ms - (c->world->ops->wall_ms(c->world) - alert->since_ms);
-    dispatch_event(c, &event, NULL);
+    dispatch_fact(c, &event);
     listeners = report_to_probes(c, alert, result.about);
     settle_group(c);
     build_reply(c, previous_move_id, listeners, &result, answer);

@@ -26,7 +26,7 @@ static void on_records_written(void *arg, int64_t seq, const struct baton_error 
         report.outcome = GROUP_FAIL;
         text_copy(report.text, sizeof report.text, failed->text);
     }
-    settle_event(c, &event, NULL);
+    settle_fact(c, &event);
     record_queue_submit(c);
     emit_record(c, &report);
 }
@@ -117,7 +117,7 @@ static void on_hook_timer(void *arg, uint64_t request, const struct world_result
         struct group_event event = controller_make_event(c, GROUP_EV_HOOK);
 
         event.u.hook = change;
-        settle_event(c, &event, NULL);
+        settle_fact(c, &event);
     }
     hook_failures_poll(c);
 }
@@ -160,7 +160,7 @@ static void report_power_off(struct controller *c, int node, const struct group_
 
         event.u.fenced = fenced->u.fenced;
         event.u.fenced.node = m->node;
-        settle_event(m->controller, &event, NULL);
+        settle_fact(m->controller, &event);
     }
 }
 
@@ -239,7 +239,7 @@ static void on_step_done(void *arg, const struct policy_result *result)
     event.u.step_ended.shadowed = result->shadowed;
     event.u.step_ended.status = result->status;
     event.u.step_ended.detail = result->detail;
-    settle_event(c, &event, NULL);
+    settle_fact(c, &event);
     share_result(&turn, kind, result);
     if (result->status != NULL) {
         housekeeping_start(c, node);
@@ -263,7 +263,7 @@ static void on_token_reply(void *arg, uint64_t request, const struct world_resul
     struct group_event event = fencing_token_read_reply(c, request, result);
     bool write_due = c->fencing_tokens.write_due[event.u.fencing_token.node];
 
-    dispatch_event(c, &event, NULL);
+    dispatch_fact(c, &event);
     fencing_token_continue(c, event.u.fencing_token.node, write_due);
     settle_group(c);
 }

@@ -73,7 +73,7 @@ void controller_report_probe(
     event.u.observed.value = observation->value;
     event.u.observed.reply = observation->reply;
     event.u.observed.detail = observation->detail;
-    dispatch_event(c, &event, NULL);
+    dispatch_fact(c, &event);
     if (!redundant) {
         emit_record(
             c, &(struct group_record){.kind = GROUP_REC_OBSERVED, .node = node, .probe = probe});
@@ -113,7 +113,7 @@ static void report_status(
     event.u.status.began_ms = began_ms;
     event.u.status.status = result->status;
     event.u.status.detail = result->detail;
-    dispatch_event(c, &event, NULL);
+    dispatch_fact(c, &event);
     log_status_change(c, node, before);
     settle_group(c);
     if (result->status != NULL) {

@@ -51,7 +51,7 @@ static void send_event(struct controller *c, bool ready, int node, const char *w
     event.u.readiness.ready = ready;
     event.u.readiness.node = node;
     event.u.readiness.why = why;
-    settle_event(c, &event, NULL);
+    settle_fact(c, &event);
 }
 
 static void report_result(

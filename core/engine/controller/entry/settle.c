@@ -12,7 +12,7 @@ void settle_group(struct controller *c)
         while (c->n_pending > 0) {
             struct group_event next = c->pending[--c->n_pending];
 
-            dispatch_event(c, &next, NULL);
+            dispatch_fact(c, &next);
         }
         drill_advance(c);
         evaluate_policy(c);
@@ -37,7 +37,7 @@ void settle_tick(struct controller *c)
 {
     struct group_event event = controller_make_event(c, GROUP_EV_TICK);
 
-    settle_event(c, &event, NULL);
+    settle_fact(c, &event);
 }
 
 static void on_wakeup_timer(void *arg, uint64_t request, const struct world_result *result)

@@ -29,7 +29,7 @@ static void evaluate_health(struct controller *c)
         const struct group_node *n = &c->group->node[node];
         struct policy_verdict verdict;
 
-        policy_evaluate_health(c->policy, node, &verdict, NULL);
+        (void)policy_evaluate_health(c->policy, node, &verdict, NULL);
         schedule_reevaluation(c, &verdict);
         if (verdict.answer != n->health.verdict ||
             strcmp(verdict.why, n->health.verdict_why) != 0) {
@@ -38,7 +38,7 @@ static void evaluate_health(struct controller *c)
             event.u.verdict.node = node;
             event.u.verdict.healthy = verdict.answer;
             event.u.verdict.why = verdict.why;
-            dispatch_event(c, &event, NULL);
+            dispatch_fact(c, &event);
         }
     }
 }
@@ -61,7 +61,8 @@ static bool read_hold(
 static bool wants_repair(
     struct controller *c, const struct hold_request *request, struct policy_verdict *verdict)
 {
-    policy_evaluate_remediation(c->policy, request->remediation, request->node, verdict, nullptr);
+    (void)policy_evaluate_remediation(
+        c->policy, request->remediation, request->node, verdict, nullptr);
     schedule_reevaluation(c, verdict);
     return verdict->answer == GROUP_YES;
 }
@@ -239,7 +240,7 @@ static struct group_verdict *evaluate_guard(struct controller *c, int transition
     struct group_verdict *why = &c->why[c->n_why++];
     struct policy_verdict verdict;
 
-    policy_evaluate_guard(c->policy, transition, node, &verdict, NULL);
+    (void)policy_evaluate_guard(c->policy, transition, node, &verdict, NULL);
     schedule_reevaluation(c, &verdict);
     why->node = node;
     why->transition = transition;
@@ -288,7 +289,7 @@ static void evaluate_guards(struct controller *c)
         changed = changed || event.u.guards[node] != g->node[node].guards;
     }
     if (changed) {
-        dispatch_event(c, &event, NULL);
+        dispatch_fact(c, &event);
     }
 }
 

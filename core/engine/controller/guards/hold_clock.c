@@ -96,7 +96,7 @@ void hold_clock_lift(struct controller *c)
 
         struct group_event event = controller_make_event(c, GROUP_EV_TICK);
 
-        dispatch_event(c, &event, nullptr);
+        dispatch_fact(c, &event);
     }
 }
 

@@ -213,7 +213,7 @@ void maintenance_advance(struct group *g, struct group_effects *fx)
             FORMAT_TEXT(
                 why, "the node's maintenance has reached its planned end time, %s",
                 date_format(until_ms, false, at));
-            maintenance_end(g, fx, node, why, NULL);
+            (void)maintenance_end(g, fx, node, why, NULL);
         }
     }
 }

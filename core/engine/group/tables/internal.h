@@ -15,22 +15,28 @@
 #include "engine/group/tables/situation.h"
 
 /* Delays, back-offs and timeouts of a group, in milliseconds. */
-#define GROUP_TIMEOUT_MS         300000 /* start or stop timeout of a resource without its own */
-#define GROUP_MOVE_BACKOFF_MS    60000  /* failback delay after a failed planned move */
-#define GROUP_RETRY_START_MS     5000   /* delay after a failed start; doubles with each failure */
-#define GROUP_RETRY_START_MAX_MS 120000 /* upper limit of the delay after a failed start */
-#define GROUP_KEEP_MS            60000  /* minimum stay on a node after the third failover */
-#define GROUP_STOP_RETRY_MS      30000  /* delay before a failed stop is retried */
-#define GROUP_FINISH_MS          60000  /* time that a running move gets before the group pauses */
-#define GROUP_LEAVE_MS           30000  /* time for the policy to react when the owner fails */
-#define GROUP_SILENT_MS          3000   /* time without a response before a node is fenced */
-#define GROUP_RETURN_MS          15000  /* time for the other servers, after all were silent */
-#define GROUP_REPORT_MS          3000 /* longest wait for the report that may explain a failed probe */
-#define GROUP_LATE_MS            500    /* grace period for a step's result after its deadline */
-#define GROUP_STOP_AGAIN_MS      60000  /* first retry delay after a failed fence or stop */
-#define GROUP_AGAIN_MAX_MS       120000 /* upper limit of retry delays while the service is down */
+constexpr int64_t GROUP_TIMEOUT_MS =
+    300000; /* start or stop timeout of a resource without its own */
+constexpr int64_t GROUP_MOVE_BACKOFF_MS = 60000; /* failback delay after a failed planned move */
+constexpr int64_t GROUP_RETRY_START_MS =
+    5000; /* delay after a failed start; doubles with each failure */
+constexpr int64_t GROUP_RETRY_START_MAX_MS =
+    120000;                                    /* upper limit of the delay after a failed start */
+constexpr int64_t GROUP_KEEP_MS = 60000;       /* minimum stay on a node after the third failover */
+constexpr int64_t GROUP_STOP_RETRY_MS = 30000; /* delay before a failed stop is retried */
+constexpr int64_t GROUP_FINISH_MS =
+    60000; /* time that a running move gets before the group pauses */
+constexpr int64_t GROUP_LEAVE_MS = 30000;  /* time for the policy to react when the owner fails */
+constexpr int64_t GROUP_SILENT_MS = 3000;  /* time without a response before a node is fenced */
+constexpr int64_t GROUP_RETURN_MS = 15000; /* time for the other servers, after all were silent */
+constexpr int64_t GROUP_REPORT_MS =
+    3000; /* longest wait for the report that may explain a failed probe */
+constexpr int64_t GROUP_LATE_MS = 500; /* grace period for a step's result after its deadline */
+constexpr int64_t GROUP_STOP_AGAIN_MS = 60000; /* first retry delay after a failed fence or stop */
+constexpr int64_t GROUP_AGAIN_MAX_MS =
+    120000; /* upper limit of retry delays while the service is down */
 
-#define GROUP_CRASH_LOOP_TEXT    "crash loop: 3 automatic restarts within two minutes"
+#define GROUP_CRASH_LOOP_TEXT "crash loop: 3 automatic restarts within two minutes"
 
 /* Returns `at_ms` if it is in the future and earlier than `first_ms`, otherwise `first_ms`. */
 static inline int64_t earliest_future_ms(const struct group *g, int64_t first_ms, int64_t at_ms)

@@ -76,8 +76,7 @@ static void check_probe_name(lua_State *L, int index, const char *name)
             name);
     }
     lua_pushstring(L, name);
-    /* Version 3.3 accepts a policy with a probe in place of the field `shutting_down`. */
-    if (view_node_has_field(L) && strcmp(name, "shutting_down") != 0) {
+    if (view_node_has_field(L)) {
         table_raise_error(
             L, index, "a probe can't be called %s: nodes have a field of that name", name);
     }

@@ -22,7 +22,7 @@ struct reply_row {
 
 struct policy_replies {
     int count;
-    [[gnu::counted_by(count)]] struct reply_row row[];
+    struct reply_row row[] __attribute__((counted_by(count)));
 };
 
 /* ---- Judging ---- */

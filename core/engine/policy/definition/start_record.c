@@ -102,7 +102,8 @@ static int call_track_pending(lua_State *L)
 void policy_update_pending(struct policy *policy)
 {
     limits_reset_budget(policy);
-    host_call_protected(policy, call_track_pending, NULL, NULL); /* A status check shows errors. */
+    (void)host_call_protected(
+        policy, call_track_pending, NULL, NULL); /* A status check shows errors. */
 }
 
 /* Implements Lua's core.hash(text): pushes a non-negative hash of the text. [-0, +1] MAY_THROW */

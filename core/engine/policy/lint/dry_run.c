@@ -96,7 +96,7 @@ static void on_task_done(void *arg, const struct policy_result *result)
     dry->ended = true;
     dry->outcome = result->outcome;
     if (result->broken) {
-        baton_fail(&dry->error, BATON_INVALID, "%s", result->detail);
+        baton_set_error(&dry->error, BATON_INVALID, "%s", result->detail);
     }
 }
 

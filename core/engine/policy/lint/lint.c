@@ -35,12 +35,12 @@ static void apply_event(struct lint *lint, const struct group_event *event)
     struct baton_error error;
 
     lint->fx->count = 0;
-    group_process_event(lint->group, event, lint->fx, &error);
+    (void)group_process_event(lint->group, event, lint->fx, &error);
     if (lint->group->recorded_seq < lint->group->seq) {
         recorded.now_ms = lint->group->now_ms;
         recorded.u.recorded.seq = lint->group->seq;
         lint->fx->count = 0;
-        group_process_event(lint->group, &recorded, lint->fx, &error);
+        (void)group_process_event(lint->group, &recorded, lint->fx, &error);
     }
 }
 
@@ -77,7 +77,7 @@ static void report_script_error(struct lint *lint, const struct baton_error *err
 
     /* Any other error may be due to the results that lint has made up. */
     if (lint->mistake.code == BATON_OK && lint->policy->wrong_result) {
-        baton_fail(&lint->mistake, BATON_INVALID, "%.*s", (int)strcspn(text, "\n"), text);
+        baton_set_error(&lint->mistake, BATON_INVALID, "%.*s", (int)strcspn(text, "\n"), text);
     }
     if (lint->error_reported) {
         return;

@@ -23,7 +23,7 @@ static void check_probe(struct lint *lint, struct host_location place, int probe
         lint_expects_read(lint->policy, probe) && (lint->read_by_health >> probe & 1) != 0;
 
     if (table->rules.probe[probe].on != GROUP_ON_ALL) {
-        baton_fail(
+        baton_set_error(
             &lint->mistake, BATON_INVALID,
             "%s:%d: the reason of this planned move reads the probe %s, which does not run on all "
             "nodes, so the service would move back and forth; give the probe on = \"all\", or read "

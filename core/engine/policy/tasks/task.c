@@ -55,7 +55,7 @@ static void record_end(struct policy_task *task, enum baton_err code)
     struct baton_error error;
 
     if (is_error) {
-        baton_fail(&error, code, "%s", task->text);
+        baton_set_error(&error, code, "%s", task->text);
         text_replace_controls(error.text, "\n");
     }
     errors_record(task->policy, task->account, task->node, is_error ? &error : NULL);
@@ -608,7 +608,7 @@ struct policy_task *policy_start_check(
     start.span_ms = deadline_ms > now_ms ? deadline_ms - now_ms : 0;
     start.item_ref = entry_ref(policy, entry, index);
     if (policy->n_tasks == POLICY_TASKS_MAX) {
-        baton_fail(
+        baton_set_error(
             error, BATON_LIMIT, "%s: the policy runs more than %d Lua coroutines at once",
             policy->file[1], POLICY_TASKS_MAX);
         return NULL;

@@ -527,19 +527,19 @@ enum baton_err verdict_evaluate(
 void policy_evaluate_reason(
     struct policy *policy, int index, int node, struct policy_verdict *verdict)
 {
-    verdict_evaluate(policy, HOST_REASON_VERDICT, index, node, verdict, NULL);
+    (void)verdict_evaluate(policy, HOST_REASON_VERDICT, index, node, verdict, NULL);
 }
 
 void policy_evaluate_move(
     struct policy *policy, int index, int node, struct policy_verdict *verdict)
 {
-    verdict_evaluate(policy, HOST_MOVE_VERDICT, index, node, verdict, NULL);
+    (void)verdict_evaluate(policy, HOST_MOVE_VERDICT, index, node, verdict, NULL);
 }
 
 void policy_evaluate_repair(
     struct policy *policy, int index, int node, struct policy_verdict *verdict)
 {
-    verdict_evaluate(policy, HOST_REPAIR_VERDICT, index, node, verdict, nullptr);
+    (void)verdict_evaluate(policy, HOST_REPAIR_VERDICT, index, node, verdict, nullptr);
 }
 
 enum baton_err policy_evaluate_release(

@@ -5,6 +5,8 @@
 
 #include <string.h>
 
+#define WRITE_TIMED_OUT 124 /* the exit code of limit.sh */
+
 static bool is_resource_up(struct sim *sim, int node, const char *name)
 {
     struct sim_node *at = &sim->node[node];
@@ -233,7 +235,7 @@ static void delay_write(struct event *event, int64_t write_ms)
     if (event->limit_ms > 0 && write_ms > event->limit_ms) {
         sim_response_set_result(
             event, END_FAIL_TEXT, "no answer within %g s", (double)event->limit_ms / 1000);
-        event->code = 124; /* as limit.sh exits */
+        event->code = WRITE_TIMED_OUT;
         write_ms = event->limit_ms;
     }
     event->late_ms += write_ms;

@@ -189,7 +189,7 @@ char *new_read_public_key(struct wizard *wizard, const char *key)
     explicit_bzero(text, strlen(text));
     free(text);
     if (!ok) {
-        baton_fail(
+        baton_set_error(
             &wizard->error, BATON_IO, "the ssh key %s can't be read: %s", key, output.last_error);
         return NULL;
     }

@@ -154,7 +154,7 @@ char *new_read_password(struct wizard *wizard, const char *flag, const char *pat
     char line[SECRET_MAX + 1];
 
     if (!secret_read_line(path, line, &error)) {
-        baton_fail(&wizard->error, BATON_INVALID, "%s %s", flag, error.text);
+        baton_set_error(&wizard->error, BATON_INVALID, "%s %s", flag, error.text);
         return NULL;
     }
     return strdup(line);

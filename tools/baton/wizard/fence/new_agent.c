@@ -96,7 +96,7 @@ json_t *new_list_parameters(struct wizard *wizard)
     if (new_open_trial(wizard, "", NULL, &trial)) {
         run_agent(&trial, agent, "action=metadata\n", &reply);
         if (reply.code == NOT_FOUND) {
-            baton_fail(
+            baton_set_error(
                 &wizard->error, BATON_REFUSED,
                 "%s is not installed on the controller. Correct the name, or install fence-agents",
                 agent);

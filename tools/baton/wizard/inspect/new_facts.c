@@ -249,7 +249,7 @@ bool new_store_facts(
         if (invalid[0] == '\0') {
             continue;
         }
-        baton_fail(
+        baton_set_error(
             &wizard->error, BATON_REFUSED, "%s reports an invalid %s: \"%s\"", server->host,
             kind->name, invalid);
         if (kind->field[0] == is_windows_folder) {

@@ -344,7 +344,7 @@ bool new_write_private(struct wizard *wizard, const char *path, const char *text
     bool ok = fd >= 0 && dprintf(fd, "%s\n", text) > 0 && fsync(fd) == 0;
 
     if (!ok) {
-        baton_fail(
+        baton_set_error(
             &wizard->error, BATON_IO, "%s can't be written: %s%s", path, strerror(errno),
             errno == EEXIST ? ". Remove it, or choose another name for the group" : "");
     }
