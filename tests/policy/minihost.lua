@@ -38,6 +38,7 @@ function minihost.observed(status, fields)
     view.unknown = status == "unknown"
     view.resting = status == "resting"
     view.last = status
+    view.reply = status == "failed" and "failed" or "ok"
     for key, value in pairs(fields or {}) do
         view[key] = value
     end
@@ -202,6 +203,20 @@ function minihost.new(options)
         repeats_answer = function() return false end,
     }
 
+    -- Only the rows' codes and conditions; tests/scenario/cases/replies.sh has the real judge.
+    env.require("replies").bind { compile_replies = function(rows) return rows end, judge_reply = function(rows, result)
+        local code = result.code or -1
+        local row = env.require("tables").find(rows, function(r)
+            local is_other_end = r.request == (result.ok and "failed" or "passed")
+            local has_text = not r.text or (result.detail .. result.out):lower():find(r.text, 1, true)
+            return code >= r.from and code <= r.to and not is_other_end and has_text and (result.refused or not r.refused)
+        end)
+        if not row then
+            return result.ok, result.ok and "ok" or "none"
+        end
+        return env.require("replies").MEANINGS[row.reply].outcome ~= "fail", row.reply
+    end }
+
     host.group = env.group
     host.observations = { seen = {}, host = { hash = function(text) return text end },
         update = function(self, fields) env.require "tables".merge(self.seen, fields) end }
@@ -226,7 +241,8 @@ function minihost.new(options)
             list = env.require "assembly".complete(spec,
                 { run_probe = function() end, find_module = loader.find_module,
                     record = { hash = function(text) return text end },
-                    report_recovery = function() end, probe_stub = function() end,
+                    report_recovery = function() end, is_hold_lifted = function() return false end,
+                    probe_stub = function() end,
                     operation_on = function() end, is_as_expected = function() return false end })
             return list
         end), list

@@ -28,11 +28,11 @@ local function watch_queue(queue, options)
         services = {}, settings = { check_timeout = 10 },
     }
     equal(p.warn_only, true)
-    local passed, detail, value
+    local passed, detail, _, reply
     for second = 0, 60, 10 do
         host.time = 1000 + second
-        passed, detail, value = p.run(node)
-        if value == p.warning_code then
+        passed, detail, _, reply = p.run(node)
+        if reply == "warning" then
             return second, detail
         end
     end

@@ -2,7 +2,7 @@
 local minihost = require "minihost"
 local equal, test = minihost.equal, minihost.test
 
-local UNMOUNTED, STALE = 2, 116 -- values of the share's probe
+local UNMOUNTED, STALE = "unmounted", "stale"
 
 -- Returns the changes that the repair makes on a node whose inspection prints `report`, and the result of the
 -- check for hidden files, whose script answers with `hidden`.
@@ -28,7 +28,7 @@ local function repair(state, report, hidden)
         judged = {}, probes = { share = {} }, host = { run_probe = function() return true end },
         get_state = function() return "running" end,
     }
-    local node = host.node("server01", { share = minihost.observed("failed", { value = state }) })
+    local node = host.node("server01", { share = minihost.observed("failed", { reply = state }) })
     host.require("share_mount").make_repair(list, "share").run.run(node)
     return table.concat(changes, ", "), hidden and host.require("share_mount").make_check().run(node)
 end

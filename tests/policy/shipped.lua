@@ -171,7 +171,7 @@ test("postfix: a failed probe restarts the service in place if SSH works", funct
     equal({ active_node.when(node) }, { true, "smtp failed: connection refused" })
     equal((other.when(node)), false)
     node.silent = nil
-    contains(select(2, active_node.when(node)), "connection refused, but server01 can't be reached")
+    equal({ active_node.helps(node) }, { false, "server01 can't be reached", nil, "unreachable" })
     node.silent, node.owns_group = false, false
     equal({ (active_node.when(node)), (other.when(node)) }, { false, true })
     node.smtp = observed("failed", { last = "ok", detail = "220 ready" }) -- the node has just booted

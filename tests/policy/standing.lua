@@ -25,7 +25,8 @@ local function make_site(make_check)
             return { code = site.filtered[name] and 1 or 0 }
         elseif request.kind == "mail" then
             local is_known = site.accounts[name][request.recipient:match "^%l+"]
-            return { out = is_known and "250 Ok" or "550 5.1.1 User unknown", refused = not is_known }
+            return { out = is_known and "250 Ok" or "550 5.1.1 User unknown", refused = not is_known, ok = true,
+                code = is_known and 250 or 550 }
         elseif request.confidential then
             return { out = list_accounts(name, request.command[6]) }
         end

@@ -5,7 +5,7 @@
 . "$(dirname "$0")/common"
 
 RESOURCES='<unit name="shop.service" port="80" page="/health"/>'
-use() { echo "return policy { $1 }" | configure -; }
+use() { echo "return policy { $1 }" | configure - && sed -i 's,<gateway ,<share path="/srv/shop"/>&,' baton.xml; }
 plays() { echo "return scenario 'holds' { $1 }" | simulate >output || fail "$(cat policy.lua output)"; }
 shows() { grep -qE -- "$1" timeline || fail "no '$1' in: $(tail -n 30 timeline)"; }
 
@@ -42,15 +42,22 @@ plays "$common, expect.serves('server01', { at = 800 }), expect.never 'a broken 
 
 # holds NAME FAULTS SIGN: the hold keeps that sign of a repair or move out of the timeline, until a policy drops it.
 holds() {
-    use "$extra"
+    use ''
     plays "$2, expect.not_logged('$3', { from = 60 }), ends(240)"
     shows "hold $1"
-    use "$extra holds = { $1 = false }"
+    use "holds = { $1 = false }"
     plays "$2, expect.logged('$3', { from = 60 }), ends(240)"
 }
-extra=''
 holds open_sessions 'at(60, overload())' "restart in place"
 holds client_path 'at(60, steal_address())' "failover begins"
 holds cut_off 'at(60, cut("controller", "gateway"), cut("controller", "server01"), crash "server01")' "not confirmed stopped"
-holds shared_outage 'at(60, fill_share "server01", fill_share "server02", break_service "server01")' "restart in place"
-holds outside_cause 'at(60, close_firewall "server01")' "restart in place"
+holds shared_outage 'at(30, fill_share()), at(60, break_service "server01")' "restart in place"
+
+# With a hot standby, the address moves although the standby's service fails too.
+hot='at(60, break_service("server01", "postfix"), break_service("server02", "postfix"))'
+RESOURCES=''
+use 'extends = "postfix-floating-ip"'
+plays "$hot, expect.moves { exactly = 0 }, ends(300)"
+shows "DOWN, because the hold common_fault"
+echo 'return policy { extends = "postfix-floating-ip", holds = { common_fault = false } }' >policy.lua
+plays "$hot, expect.logged 'failover begins', ends(300)"

@@ -29,6 +29,7 @@ wait_for test -s port || exit 2
 preflight() {
     local attributes="port='$(<port)' page='$page'"
     [ "$probe" = web_page ] || attributes="check='exit $1'"
+    [ "$1" != 75 ] || attributes="check='echo Too many connections >&amp;2; exit 1'" # Only that makes a check full.
     echo "$1" >code
     echo "return policy { probes = { disk = false, $probe = { fall = 1, $2 } } }" >local.lua
     cat >local.xml <<XML
@@ -63,7 +64,7 @@ LUA
     write periodic "at(60, ${answer/NODE/\'server01\'}), expect.logged '$seen', $running"
     write start "at(60, ${answer/NODE/\'server02\'}), at(70, failover()), $starting"
     "$baton" simulate --all baton.xml story-*.lua >output 2>&1 || fail "$probe, $3 $4: $(grep -A 3 FAILED output || tail output)"
-    [ "$(preflight "$3" "$4")" = "$1" ] || fail "$probe, $3 $4: preflight does not $1: $(cat preflight.json)"
+    [ "$(preflight "$3" "$4")" = "$1" ] || fail "$probe, $3 $4: preflight does not $1: $(grep -A 4 -F \"probes\" preflight.json || cat preflight.json)"
     [ "$probe" = web_page ] || return 0
 
     # A controller outside the clients' network has a standby request the page.

@@ -67,8 +67,10 @@ TEST(a_new_controller_has_the_same_tries)
     ck_assert_int_eq(s.group->brake.restarts, 1);
     ck_assert_int_eq(s.group->brake.next_ms / 1000, before.next_ms / 1000);
     fail_owner(QUEUE);
-    ck_assert_int_eq(fixture_remediate(&s, 1, FIXTURE_RESTART, &error), BATON_REFUSED);
-    ck_contains(error.text, "this fault has had its restart and its moves");
+
+    struct hold_request restart = {.kind = HOLD_REPAIR, .node = 1, .remediation = FIXTURE_RESTART};
+
+    ck_assert_int_eq(holds_find(s.group, &restart, nullptr), HOLD_SAME_FAULT);
 }
 
 TEST_EACH(the_journal_forgets_a_fault_after_the_window_or_a_resume, 2)

@@ -1,5 +1,5 @@
 /* Crosses every hold that the engine tests with every kind of action. The holds that only Lua tests
- * are in tests/scenario/cases/holds.sh. */
+ * are in tests/policy/holds.lua. */
 #include "fixtures/simulated/group_fixture.h"
 #include "unit.h"
 
