@@ -402,13 +402,20 @@ static enum baton_err run_until_active(
     return err;
 }
 
-/* Returns the first failed step or refused command. Without one, returns the last notice. */
-static const char *explain_missed_move(const struct run *run)
+/* Returns why the move has not made `node` active: the first failed step or refused command, or
+ * else the last notice. Returns nullptr if it has, or if a split brain has refused it: status
+ * commands that the simulator can't answer cause that, and warn_unwell() reports it. */
+static const char *explain_missed_move(const struct run *run, int node)
 {
+    const struct group *group = run_get_group(run);
     const struct run_entry *entry;
     int count = run_get_entries(run, &entry);
     const char *last = "the move does not begin";
 
+    if (group != nullptr && (group->node[node].fsm.state == FSM_ACTIVE ||
+                             group->blocked == GROUP_BLOCKED_SPLIT_BRAIN)) {
+        return nullptr;
+    }
     for (int i = 0; i < count; i++) {
         bool has_ended =
             entry[i].kind == RUN_OPERATOR || (entry[i].kind == RUN_STEP && !entry[i].begins);
@@ -420,7 +427,7 @@ static const char *explain_missed_move(const struct run *run)
             last = entry[i].text;
         }
     }
-    return last;
+    return is_active(run, node) ? nullptr : last;
 }
 
 /* Simulates one planned move without any fault. The explorer accepts a move that fails safely and
@@ -459,8 +466,8 @@ static bool planned_move_fails(
     trial.seed = 1;
     err = err == BATON_OK ? run_new(&trial, &run, &error) : err;
     err = err == BATON_OK ? run_until_active(run, target, end_s * 1000, &error) : err;
-    if (err == BATON_OK && !is_active(run, target)) {
-        step = explain_missed_move(run);
+    if (err == BATON_OK) {
+        step = explain_missed_move(run, target);
     }
     unsafe = run != NULL && run_get_sim(run)->unsafe.at_ms >= 0;
     if (unsafe) {
