@@ -27,7 +27,7 @@ end
 
 --- Returns the probe's replies in the host's form, or nil and an error.
 ---@param p table  a probe
----@return userdata?, string?
+---@return any, string?
 function probe_runner.compile_replies(p)
     return replies.compile(p, p.kind == "http" and probe_runner.build_request(p, group.nodes[1]) or nil)
 end

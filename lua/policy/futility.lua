@@ -323,6 +323,7 @@ function futility.explain_recovery(list, node)
     return futility.find_outage(list)
 end
 
+---@param _ ResourceList
 ---@param node Node
 ---@return string?
 function futility.explain_silence(_, node)
@@ -436,6 +437,7 @@ end
 ---@alias FailoverProbes { shared: string[], client_path: table<string, true> }
 
 ---@param list ResourceList
+---@param _ Node
 ---@param target Node
 ---@return string?
 function futility.explain_target_link(list, _, target)
@@ -503,6 +505,7 @@ end
 
 ---@param list ResourceList
 ---@param active Node
+---@param _ Node
 ---@param probes FailoverProbes
 ---@return string?
 function futility.explain_client_path(list, active, _, probes)

@@ -78,6 +78,7 @@ end
 
 -- Explains that a service which runs on all nodes fails on all of them.
 ---@param list ResourceList
+---@param _ Node
 ---@param view Group
 ---@return string?, number?
 local function explain_common_service(list, _, view)
@@ -89,10 +90,9 @@ end
 
 -- Delays a failover until a status check has shown whether the active node is silent. A stop would reach a node that is
 -- only stalled, and without a fence its lost response would leave no node serving.
----@param view Group
 ---@return string?
-local function explain_undecided_silence(_, _, view)
-    local active = view.active_node
+local function explain_undecided_silence()
+    local active = group.active_node
     if active and active.running and active.silent == nil then
         return ("the login to %s fails: waiting for its status check"):format(active.name)
     end

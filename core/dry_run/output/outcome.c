@@ -176,6 +176,14 @@ static bool seems_well(const struct controller *controller)
     return service.level == SERVICE_UP && g->node[service.node].health.ok != GROUP_NO;
 }
 
+static bool has_timed_hold(const struct controller *controller)
+{
+    struct hold hold;
+
+    return controller_find_hold(controller, &hold) && hold.until_ms != GROUP_NEVER_MS &&
+           holds_get_row(hold.name)->class == HOLD_JUDGEMENT;
+}
+
 static void describe_down(struct outcome *outcome)
 {
     const struct controller *controller = outcome->controller;
@@ -185,7 +193,8 @@ static void describe_down(struct outcome *outcome)
 
     if (controller == NULL || !explain_wait(outcome, &out)) {
         explain_outage(outcome, &out);
-        outcome->needs_person = controller == NULL || !controller_is_busy(controller) ||
+        outcome->needs_person = controller == NULL ||
+                                !(controller_is_busy(controller) || has_timed_hold(controller)) ||
                                 controller_group(controller)->blocked != GROUP_BLOCKED_NONE;
     }
     outcome->is_unnoticed = controller != NULL && seems_well(controller);

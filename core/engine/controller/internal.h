@@ -515,6 +515,11 @@ void carrier_track_probe(struct schedule_slot *slot, enum group_outcome outcome)
 /* hold_clock.c: before and after the policy's repairs and guards are evaluated */
 void hold_clock_lift(struct controller *c);
 void hold_clock_advance(struct controller *c);
+/* Sets when the hold ends at the latest, and adds the reason of a guard that has replaced it. */
+void hold_clock_complete(const struct controller *c, struct hold *hold);
+
+/* hold_find.c: raises an alarm, once in an outage, if the policy keeps forbidding the failover. */
+void hold_find_report_guard(struct controller *c);
 
 /* ping_watch.c */
 void ping_watch_reset(struct controller *c); /* ends all its work; needed before any other call */
@@ -689,6 +694,7 @@ void availability_init(struct controller *c, const struct group_memory *memory, 
 void availability_handle_record(struct controller *c, const struct group_record *record);
 /* Sends the event "down" or "up" if the availability of the service has changed. */
 void availability_update(struct controller *c);
+void availability_report_guard(struct controller *c, const char *why);
 
 /* Queues the hooks of a notice, and lets the queue go on at the end of a veto step. */
 void hook_queue_handle_record(struct controller *c, const struct group_record *record);

@@ -116,6 +116,8 @@ static inline bool group_is_recovering(const struct group *group)
     return group->now_ms < group->recovery_ms && !group_is_hold_lifted(group, HOLD_SHARED_OUTAGE);
 }
 
+/* Returns true if clients are not served, by the status or by a probe of the service. */
+bool group_is_down(const struct group *group);
 /* Returns true if some node can be reached, and has what the service requires. */
 bool group_could_serve(const struct group *group);
 bool group_is_fit_for_drill(const struct group *group, int node);

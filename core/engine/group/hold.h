@@ -86,6 +86,7 @@ struct hold_row {
     hold_test_fn *move, *repair;
     const char *meaning;
     const char *advice; /* GROUP and NODE stand for the names */
+    bool needs_service; /* it stands only while clients are served, and so has no time */
     bool vetoes;        /* the policy's guard then counts as false */
 };
 

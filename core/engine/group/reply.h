@@ -1,4 +1,4 @@
-/* What the result of a probe says about the service. lua/loader/replies.lua has the codes that
+/* What the result of a probe says about the service. lua/policy/replies.lua has the codes that
  * stand for each reply, and the outcome of each; no other code knows those numbers. */
 #pragma once
 

@@ -214,6 +214,10 @@ static void complete_request(struct sim *sim, struct event *ending)
             result.out = get_http_body(&event);
             result.out_len = strlen(result.out);
         }
+        if (event.end == END_NO_MAIL && event.code == 550) {
+            result.out = "550 5.1.1 User unknown";
+            result.out_len = strlen(result.out);
+        }
         result.follows_machine =
             event.kind == EVENT_HOOK && event.op == HOOK_STATUS && !sim->hooks.misses_migration;
         stub_apply(&event, &result, text);

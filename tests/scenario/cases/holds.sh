@@ -21,6 +21,8 @@ use 'holds = { common = false }'
 says "there is no hold 'common'; there are: common_fault" simulate baton.xml crash server01
 use 'holds = { common_fault = "soon" }'
 says "policy.lua:1: .*common_fault" simulate baton.xml crash server01
+use 'holds = { open_sessions = "1m" }'
+says "policy.lua:1: holds: open_sessions stands only while clients are served" simulate baton.xml crash server01
 
 # The service fails on both servers, and server01 is then repaired in silence.
 common='at(60, break_service "server01", break_service "server02"), at(500, recover_service "server01")'
@@ -39,6 +41,12 @@ shows "FAILED +no policy error: .*a guard in .holds.*a mistake"
 shows "ok +server01 to serve"
 use 'holds = { common_fault = false }'
 plays "$common, expect.serves('server01', { at = 800 }), expect.never 'a broken promise', ends(800)"
+
+# A short outage does not end a hold of a service that works again. A fault on the clients' path does.
+use 'holds = { cut_off = "3m", client_path = "3m" }'
+plays 'at(1, cut("controller", "gateway")), at(60, fail_probe("server01", "disk")), at(120, restart_service("server01", 20)),
+    expect.moves { exactly = 0 }, ends(500)'
+plays "at(60, steal_address()), expect.logged('failover begins', { from = 240, to = 330 }), ends(330)"
 
 # holds NAME FAULTS SIGN: the hold keeps that sign of a repair or move out of the timeline, until a policy drops it.
 holds() {
@@ -61,3 +69,7 @@ plays "$hot, expect.moves { exactly = 0 }, ends(300)"
 shows "DOWN, because the hold common_fault"
 echo 'return policy { extends = "postfix-floating-ip", holds = { common_fault = false } }' >policy.lua
 plays "$hot, expect.logged 'failover begins', ends(300)"
+
+# A hold that has stood behind another one does not begin its own time when that one ends.
+echo 'return policy { extends = "postfix-floating-ip", holds = { common_fault = "5m", outside_cause = "5m" } }' >policy.lua
+plays "at(60, lose_tables 'server01', lose_tables 'server02'), expect.logged('failover begins', { from = 360, to = 450 }), ends(450)"

@@ -98,7 +98,7 @@ cross fail error 75 'replies = { [75] = "error" }'
 cross pass warning 3 'replies = { [3] = "warning" }'
 
 for mistake in '[429] = "bad"|there is no reply .bad.; there are: busy, error' 'soon = "ok"|soon is no code or range' \
-    '["599-500"] = "ok"|is no code or range' '[429] = "crowded"|there is no reply'; do
+    '["599-500"] = "ok"|is no code or range' '[429] = "crowded"|there is no reply' '[-1] = "ok"|codes are 0 to'; do
     echo "return policy { probes = { check = { replies = { ${mistake%|*} } } } }" | configure -
     says "${mistake#*|}" simulate baton.xml crash server01
 done

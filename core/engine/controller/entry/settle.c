@@ -20,6 +20,7 @@ void settle_group(struct controller *c)
         dispatch_start_record(c, world_now_ms(c->world));
     } while (c->n_pending > 0);
     availability_update(c);
+    hold_find_report_guard(c);
     c->settling = c->is_unsettled = false;
     settle_arm_timer(c);
 }

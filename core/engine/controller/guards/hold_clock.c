@@ -1,18 +1,16 @@
-/* Ends the judgement holds, and tells the readers of the status which hold stands.
+/* Ends the judgement holds.
  *
  * A judgement hold is a guess. So while clients are down and some server could serve them, it is
  * lifted once it has stood for the time that the policy gives it. It stays lifted until the service
  * has moved, or works again. After each such move the time doubles, so that a long recovery of
  * the data can end. A policy's own guard can take the place of that time. */
-#include "base/date.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "engine/controller/internal.h"
 
-#include <stdio.h>
-
 /* A hold that another one hides for a moment keeps its time. */
 static constexpr int64_t GAP_MS = 120000;
+static constexpr int64_t BEHIND_MS = 5000;
 static constexpr int64_t LOGGED_AFTER_MS = 10000;
 
 static uint64_t to_set(enum hold_name name)
@@ -27,7 +25,8 @@ static const struct policy_table *get_table(const struct controller *c)
 
 static bool is_timed(const struct controller *c, enum hold_name name)
 {
-    return holds_get_row(name)->class == HOLD_JUDGEMENT && (c->holds.replaced & to_set(name)) == 0;
+    return holds_get_row(name)->class == HOLD_JUDGEMENT && !holds_get_row(name)->needs_service &&
+           (c->holds.replaced & to_set(name)) == 0;
 }
 
 static int64_t find_end_ms(const struct controller *c, enum hold_name name)
@@ -57,21 +56,36 @@ static void wake_at(struct controller *c, int64_t at_ms)
     c->again_ms = at_ms < c->again_ms ? at_ms : c->again_ms;
 }
 
+/* A restart seems to work until its probes have failed again, so the owner must be cured too. */
+static void reset_clocks(struct controller *c)
+{
+    const struct group *g = c->group;
+    bool has_moved = g->moved_ms != c->holds.moved_ms;
+
+    if (c->holds.clock == nullptr && c->holds.moves == 0) {
+        c->holds.moved_ms = g->moved_ms;
+        return;
+    }
+
+    bool is_served = !group_is_down(g) && !group_is_busy(g) && !group_awaits_cure(g, g->owner);
+
+    if (is_served || has_moved || !group_could_serve(g)) {
+        c->holds.moves += has_moved && (c->holds.lifted & ~c->holds.replaced) != 0;
+        c->holds.moves = is_served ? 0 : c->holds.moves;
+        c->holds.moved_ms = g->moved_ms;
+        memory_free(c->holds.clock);
+        c->holds.clock = nullptr;
+    }
+}
+
 void hold_clock_lift(struct controller *c)
 {
     const struct group *g = c->group;
     uint64_t lifted = 0;
 
-    if (!c->availability.down || g->moved_ms != c->holds.moved_ms || !group_could_serve(g)) {
-        c->holds.moves +=
-            g->moved_ms != c->holds.moved_ms && (c->holds.lifted & ~c->holds.replaced) != 0;
-        c->holds.moves = c->availability.down ? c->holds.moves : 0;
-        memory_free(c->holds.clock);
-        c->holds.clock = nullptr;
-        c->holds.moved_ms = g->moved_ms;
-    }
+    reset_clocks(c);
     for (enum hold_name name = HOLD_NONE + 1; c->holds.clock != nullptr && name < HOLDS; name++) {
-        lifted |= g->now_ms >= find_end_ms(c, name) ? to_set(name) : 0;
+        lifted |= g->now_ms >= find_end_ms(c, name) && group_is_down(g) ? to_set(name) : 0;
     }
     c->holds.replaced = 0;
     for (uint64_t left = get_table(c)->replaced_holds; left != 0; left &= left - 1) {
@@ -124,11 +138,25 @@ static void log_hold(struct controller *c, enum hold_name name)
     }
 }
 
+/* A hold that appears just as another one ends has stood behind that one all along. */
+static int64_t find_beginning_ms(const struct controller *c)
+{
+    for (enum hold_name name = HOLD_NONE + 1; name < HOLDS; name++) {
+        int64_t ended_for_ms = c->group->now_ms - find_end_ms(c, name);
+
+        if (ended_for_ms >= 0 && ended_for_ms < BEHIND_MS) {
+            return c->holds.clock[name].since_ms;
+        }
+    }
+    return c->group->now_ms;
+}
+
 void hold_clock_advance(struct controller *c)
 {
     const struct group *g = c->group;
-    uint64_t standing = c->availability.down ? list_standing(c) : 0;
+    uint64_t standing = list_standing(c);
 
+    standing = standing != 0 && group_is_down(g) ? standing : 0;
     if (c->holds.clock == nullptr && (standing == 0 || !group_could_serve(g))) {
         return;
     }
@@ -142,7 +170,7 @@ void hold_clock_advance(struct controller *c)
             continue;
         }
         if ((standing & to_set(name)) != 0) {
-            clock->since_ms = clock->since_ms != 0 ? clock->since_ms : g->now_ms;
+            clock->since_ms = clock->since_ms != 0 ? clock->since_ms : find_beginning_ms(c);
             clock->seen_ms = g->now_ms;
         } else if (group_is_busy(g)) {
             clock->seen_ms = g->now_ms;
@@ -157,10 +185,7 @@ void hold_clock_advance(struct controller *c)
     }
 }
 
-/* ---- For the readers ---- */
-
-/* Sets when the hold ends at the latest, and adds the reason of a guard that has replaced it. */
-static void complete(const struct controller *c, struct hold *hold)
+void hold_clock_complete(const struct controller *c, struct hold *hold)
 {
     int64_t end_ms = find_end_ms(c, hold->name);
 
@@ -173,146 +198,4 @@ static void complete(const struct controller *c, struct hold *hold)
         text_repair_utf8(hold->why);
     }
     hold->until_ms = end_ms < hold->until_ms ? end_ms : hold->until_ms;
-}
-
-/* Returns true if a failover is wanted, and only the policy's guard keeps a healthy node from it.
- * A guard may delay a failover by CONTROLLER_REFUSAL_MS without counting as a hold. */
-static bool find_guard(const struct controller *c, struct hold *hold)
-{
-    const struct group *g = c->group;
-    int target = GROUP_NOBODY;
-
-    if (g->down_since_ms == GROUP_NEVER_MS || g->wanted != GROUP_WANT_RUNNING ||
-        g->intent.kind != GROUP_MOVE_NONE ||
-        (g->owner != GROUP_NOBODY && g->node[g->owner].health.ok != GROUP_NO)) {
-        return false;
-    }
-    for (int i = g->n_nodes - 1; i >= 0; i--) {
-        if (i != g->owner && g->node[i].health.ok == GROUP_YES) {
-            if (group_is_move_allowed(g, i)) {
-                return false;
-            }
-            target = i;
-        }
-    }
-    *hold = (struct hold){HOLD_GUARD, HOLD_FAILOVER, target, GROUP_NEVER_MS,
-                          "it has no transition Standby → FailingOver"};
-    for (const struct group_verdict *why = c->why; why < c->why + c->n_why; why++) {
-        if (why->node == target && why->from == FSM_STANDBY && why->to == FSM_FAILING_OVER) {
-            if (why->again_ms > g->now_ms &&
-                why->again_ms < g->down_since_ms + CONTROLLER_REFUSAL_MS) {
-                return false;
-            }
-            hold->until_ms = group_is_failover_certain(g) ? why->again_ms : GROUP_NEVER_MS;
-            snprintf(
-                hold->why, sizeof hold->why, "the guard of %s is false: %s",
-                g->rules.transition[why->transition].name, why->why);
-        }
-    }
-    text_repair_utf8(hold->why);
-    return target != GROUP_NOBODY;
-}
-
-/* Of the holds of these kinds, finds the one that ends first; of equals, one of a healthy node. */
-static bool find_move_hold(const struct controller *c, unsigned kinds, struct hold *found)
-{
-    found->name = HOLD_NONE;
-    for (const struct group_verdict *why = c->why; why < c->why + c->n_why; why++) {
-        struct hold hold = why->hold;
-
-        if (hold.name == HOLD_NONE || hold.name == HOLD_BUSY || (hold.kind & kinds) == 0) {
-            continue;
-        }
-        complete(c, &hold);
-
-        bool is_better = found->name == HOLD_NONE || hold.until_ms < found->until_ms;
-
-        if (is_better || (found->name == HOLD_UNHEALTHY && hold.name != HOLD_UNHEALTHY)) {
-            *found = hold;
-        }
-    }
-    return found->name != HOLD_NONE;
-}
-
-static bool find_repair_hold(const struct controller *c, struct hold *hold)
-{
-    const struct group *g = c->group;
-    int full = g->owner != GROUP_NOBODY ? group_find_full_probe(g, g->owner) : -1;
-
-    *hold = c->holds.repair;
-    if (hold->name == HOLD_NONE && full >= 0) {
-        *hold = (struct hold){HOLD_OPEN_SESSIONS, HOLD_REPAIR, g->owner, GROUP_NEVER_MS, ""};
-        text_copy(hold->why, sizeof hold->why, g->node[g->owner].health.probe[full].detail);
-    }
-    if (hold->name != HOLD_NONE) {
-        complete(c, hold);
-    }
-    return hold->name != HOLD_NONE;
-}
-
-bool controller_find_hold(const struct controller *controller, struct hold *hold)
-{
-    const struct controller *c = controller;
-    struct hold repair;
-
-    if (find_guard(c, hold)) {
-        return true;
-    }
-
-    bool holds_failover = find_move_hold(c, HOLD_FAILOVER | HOLD_LAST_RESORT, hold);
-
-    /* Without a healthy standby, the repair is what Baton could do. */
-    if ((!holds_failover || hold->name == HOLD_UNHEALTHY) && find_repair_hold(c, &repair)) {
-        *hold = repair;
-        return true;
-    }
-    return holds_failover || find_move_hold(c, HOLD_FAILBACK | HOLD_PLANNED, hold);
-}
-
-void controller_format_hold(
-    const struct controller *controller, const struct hold *hold, int64_t now_ms,
-    char text[CONTROLLER_HOLD_TEXT_MAX])
-{
-    struct text_buffer out = {text, CONTROLLER_HOLD_TEXT_MAX, 0};
-    char span[DATE_SIZE];
-
-    text_append(
-        &out, "the hold %s keeps back %s %s %s", holds_get_row(hold->name)->name,
-        holds_kind_text(hold->kind), hold->kind == HOLD_REPAIR ? "on" : "to",
-        group_node_name(controller->group, hold->node));
-    if (hold->until_ms != GROUP_NEVER_MS && hold->until_ms > now_ms) {
-        text_append(
-            &out, " for at most %s more",
-            date_format_duration((hold->until_ms - now_ms + 999) / 1000 * 1000, span, sizeof span));
-    }
-    text_append(&out, ": %s", hold->why);
-}
-
-int controller_find_failback(const struct controller *controller, int64_t *at_ms)
-{
-    const struct group *g = controller->group;
-    int first = GROUP_NOBODY;
-
-    for (int i = 0; i < controller->n_why && !g->shadow; i++) {
-        const struct group_verdict *why = &controller->why[i];
-        int64_t due_ms = why->answer == GROUP_YES ? g->now_ms : why->again_ms;
-        bool waits_for_good = why->hold.name != HOLD_NONE && why->hold.until_ms == GROUP_NEVER_MS;
-
-        if (why->to != FSM_FAILING_BACK || due_ms == GROUP_NEVER_MS || waits_for_good) {
-            continue;
-        }
-
-        struct hold_request request = {
-            .kind = HOLD_FAILBACK, .node = why->node, .transition = why->transition};
-        int64_t end_ms;
-
-        holds_list(g, &request, &end_ms);
-        due_ms = end_ms > due_ms ? end_ms : due_ms;
-        if (due_ms > g->now_ms && due_ms != GROUP_NEVER_MS &&
-            (first == GROUP_NOBODY || due_ms < *at_ms)) {
-            first = why->node;
-            *at_ms = due_ms;
-        }
-    }
-    return first;
 }

@@ -67,26 +67,17 @@ static void shorten_to_record(char *text)
     memcpy(text + end, "…", sizeof "…");
 }
 
-/* Raises an alarm, once in an outage, if the policy keeps forbidding the move that would end it. */
-static void report_refusal(struct controller *c)
+void availability_report_guard(struct controller *c, const char *why)
 {
     const struct group *g = c->group;
     char text[3 * GROUP_TEXT_MAX];
-    struct hold hold;
 
-    if (g->down_since_ms > g->now_ms - CONTROLLER_REFUSAL_MS) {
-        c->refusal_reported = false;
-    } else if (
-        !c->refusal_reported && !g->shadow && controller_find_hold(c, &hold) &&
-        hold.name == HOLD_GUARD) {
-        c->refusal_reported = true;
-        snprintf(
-            text, sizeof text,
-            "the service is down; `baton failover %s` overrides the policy, which %s: %s", g->name,
-            group_is_failover_certain(g) ? "still waits" : "allows no move", hold.why);
-        shorten_to_record(text);
-        send_event(c, GROUP_NOTICE_BLOCKED, g->owner, text);
-    }
+    snprintf(
+        text, sizeof text,
+        "the service is down; `baton failover %s` overrides the policy, which %s: %s", g->name,
+        group_is_failover_certain(g) ? "still waits" : "allows no move", why);
+    shorten_to_record(text);
+    send_event(c, GROUP_NOTICE_BLOCKED, g->owner, text);
 }
 
 bool controller_is_down(const struct controller *controller)
@@ -174,7 +165,6 @@ void availability_update(struct controller *c)
         a->server = service.node;
         a->start_failure[service.node].step[0] = '\0';
     }
-    report_refusal(c);
 }
 
 void availability_handle_record(struct controller *c, const struct group_record *record)

@@ -34,6 +34,17 @@ bool group_is_fit_for_drill(const struct group *group, int node)
     return node != group->owner && n->health.ok == GROUP_YES && n->fsm.state == FSM_STANDBY;
 }
 
+bool group_is_down(const struct group *group)
+{
+    int owner = group->owner;
+
+    if (owner == GROUP_NOBODY || group->down_since_ms != GROUP_NEVER_MS) {
+        return true;
+    }
+    return group->node[owner].health.ok == GROUP_NO && serving_is_seen(group, owner) &&
+           !standing_is_working(group, owner);
+}
+
 bool group_could_serve(const struct group *group)
 {
     for (int i = 0; i < group->n_nodes; i++) {

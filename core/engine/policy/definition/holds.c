@@ -60,6 +60,12 @@ static void read_hold(lua_State *L, int index, enum hold_name name)
     }
     if (type == LUA_TBOOLEAN) {
         policy->table.rules.dropped_holds |= (uint64_t)!lua_toboolean(L, -1) << name;
+    } else if (type != LUA_TNIL && holds_get_row(name)->needs_service) {
+        table_raise_error(
+            L, index,
+            "holds: %s stands only while clients are served, and has no time: write false or a "
+            "guard",
+            key);
     } else {
         policy->table.hold_ms[name] = table_get_duration_ms(L, index, key, USUAL_SECONDS, 1);
     }

@@ -1,4 +1,4 @@
-/* Copies the tables of lua/loader/replies.lua into C, so that a probe runs without Lua, and judges
+/* Copies the tables of lua/policy/replies.lua into C, so that a probe runs without Lua, and judges
  * the result of a probe's request by them. Lua calls the same function. */
 #include "base/names.h"
 #include "base/text.h"
@@ -16,8 +16,8 @@ struct reply_row {
     enum group_reply reply;
     bool needs_pass, needs_failure; /* of the request */
     bool needs_refusal;
-    int within_ms; /* 0: after any time */
-    char text[24]; /* a part of the detail, in any case */
+    int within_ms;   /* 0: after any time */
+    char phrase[24]; /* a part of a mail server's last line, in any case */
 };
 
 struct policy_replies {
@@ -37,7 +37,7 @@ static bool matches(const struct reply_row *row, const struct world_result *resu
         (row->needs_refusal && !result->refused)) {
         return false;
     }
-    return row->text[0] == '\0' || strcasestr(result->detail, row->text) != nullptr;
+    return row->phrase[0] == '\0' || strcasestr(result->out, row->phrase) != nullptr;
 }
 
 static enum group_reply find_reply(
@@ -108,7 +108,7 @@ static struct reply_row read_row(lua_State *L, int index)
     };
 
     if (lua_getfield(L, index, "text") == LUA_TSTRING) {
-        text_copy(row.text, sizeof row.text, lua_tostring(L, -1));
+        text_copy(row.phrase, sizeof row.phrase, lua_tostring(L, -1));
     }
     lua_pop(L, 1);
     return row;
@@ -157,7 +157,7 @@ static int judge_reply(lua_State *L)
     result.bad_body = table_get_bool(L, 2, "bad_body", false);
     lua_getfield(L, 2, "latency");
     result.latency_us = (int64_t)(lua_tonumber(L, -1) * 1e6);
-    result.detail = lua_getfield(L, 2, "detail") == LUA_TSTRING ? lua_tostring(L, -1) : "";
+    result.out = lua_getfield(L, 2, "out") == LUA_TSTRING ? lua_tostring(L, -1) : "";
 
     struct policy_result judged = policy_judge_reply(host_get_policy(L), replies, &result);
 

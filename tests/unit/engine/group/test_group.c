@@ -314,7 +314,8 @@ TEST(node_last_seen_serving_is_not_cleared_by_the_journal)
     ck_assert(group_node_is_clear(&s.group->node[2]));
     mark_owner_unhealthy("smtp failed 3/3: connection refused");
     ck_assert_int_eq(fixture_propose(&s, 2, FSM_PROMOTE, "unhealthy", &error), BATON_REFUSED);
-    ck_assert_str_eq(error.text, "server02 is not confirmed stopped: ssh: no answer");
+    ck_assert_str_eq(
+        error.text, "server02 is not confirmed stopped: ssh: no answer (hold unconfirmed)");
     fixture_advance(&s, 20000);
     ck_assert(fixture_is_stopped(&s, 2));
     s.split_brains = 0; /* the split brain predates Baton */
@@ -458,7 +459,8 @@ TEST(unreachable_owner_is_never_assumed_to_be_stopped)
     ck_assert_int_eq(s.group->owner, 0);
     ck_assert_int_eq(s.group->n_moves, 0); /* a cancelled move is not counted */
     ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "again", &error), BATON_REFUSED);
-    ck_assert_str_eq(error.text, "server01 is not confirmed stopped: ssh: no answer");
+    ck_assert_str_eq(
+        error.text, "server01 is not confirmed stopped: ssh: no answer (hold unconfirmed)");
     fixture_end(&s);
 }
 
@@ -502,7 +504,7 @@ TEST(unhealthy_node_takes_over_if_no_other_node_can_serve)
     fixture_set_health(&s, 0, GROUP_NO, "smtp failed");
     ck_assert_int_eq(
         fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error), BATON_REFUSED);
-    ck_assert_str_eq(error.text, "server02 is not healthy: imap failed");
+    ck_assert_str_eq(error.text, "server02 is not healthy: imap failed (hold unhealthy)");
     fixture_advance(&s, 30 * 1000);
     s.last_resort = true;
     ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error), BATON_OK);
@@ -533,7 +535,7 @@ TEST(a_server_in_maintenance_is_no_target)
         fixture_command(&s, GROUP_CMD_FAILOVER, 1, true, "all the same", &error), BATON_REFUSED);
     ck_assert_str_eq(
         error.text, "server02: maintenance by root: new disks; to end the maintenance: baton "
-                    "maintenance mail server02 --end");
+                    "maintenance mail server02 --end (hold maintenance)");
     fixture_set_running(&s, 0, false);
     fixture_advance(&s, 300 * 1000);
     ck_assert(fixture_is_stopped(&s, 1));
@@ -561,7 +563,7 @@ TEST(maintenance_of_the_owner_begins_when_another_server_serves)
     ck_assert(fixture_is_running(&s, 1));
     ck_assert_str_eq(s.group->node[0].maintenance.why, "maintenance by root: disks");
     fixture_command(&s, GROUP_CMD_MAINTENANCE, 1, false, "this one, too", &error);
-    ck_assert_str_eq(error.text, "no node is healthy to take over");
+    ck_assert_str_eq(error.text, "no node is healthy to take over (hold unhealthy)");
     ck_assert_str_eq(s.group->node[1].maintenance.why, "");
     fixture_end(&s);
 }
@@ -986,7 +988,8 @@ TEST(failover_from_a_healthy_owner_is_refused)
     ck_assert_int_eq(
         fixture_propose(&s, 1, FSM_PROMOTE, "a policy that always wants", &error), BATON_REFUSED);
     ck_assert_str_eq(
-        error.text, "server01 is Active and healthy: there is nothing to fail over from");
+        error.text,
+        "server01 is Active and healthy: there is nothing to fail over from (hold active_health)");
     fixture_expect(&s, "");
     fixture_end(&s);
 }
@@ -999,10 +1002,10 @@ TEST(unhealthy_or_unknown_node_is_not_promoted)
     mark_owner_unhealthy("smtp failed 3/3");
     fixture_set_health(&s, 1, GROUP_UNSURE, "clock unknown");
     ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "x", &error), BATON_REFUSED);
-    ck_assert_str_eq(error.text, "server02 is of unknown health: clock unknown");
+    ck_assert_str_eq(error.text, "server02 is of unknown health: clock unknown (hold unhealthy)");
     fixture_set_health(&s, 1, GROUP_NO, "share failed 3/3");
     ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "x", &error), BATON_REFUSED);
-    ck_assert_str_eq(error.text, "server02 is not healthy: share failed 3/3");
+    ck_assert_str_eq(error.text, "server02 is not healthy: share failed 3/3 (hold unhealthy)");
     fixture_end(&s);
 }
 
@@ -1221,7 +1224,8 @@ TEST(failback_is_refused_while_an_unreachable_third_node_may_serve)
     s.node[2].up = false;
     fixture_advance(&s, 3000);
     ck_assert_int_eq(fixture_propose(&s, 0, FSM_RECLAIM, "server01 fit", &error), BATON_REFUSED);
-    ck_assert_str_eq(error.text, "server03 is not confirmed stopped: ssh: no answer");
+    ck_assert_str_eq(
+        error.text, "server03 is not confirmed stopped: ssh: no answer (hold unconfirmed)");
     ck_assert(fixture_is_running(&s, 1));
     fixture_end(&s);
 }
@@ -1269,7 +1273,7 @@ TEST(forced_move_to_an_unhealthy_node_requires_a_reason)
     ck_assert_int_eq(fixture_command(&s, GROUP_CMD_FAILOVER, 1, false, "x", &error), BATON_REFUSED);
     ck_assert_str_eq(
         error.text, "server02 is not healthy: share failed 3/3. To move there anyway, add --force "
-                    "and --reason");
+                    "and --reason (hold unhealthy)");
     ck_assert_int_eq(fixture_command(&s, GROUP_CMD_FAILOVER, 1, true, NULL, &error), BATON_INVALID);
     ck_assert_int_eq(
         fixture_command(&s, GROUP_CMD_FAILOVER, 1, true, "the share check is wrong", &error),
@@ -1414,8 +1418,9 @@ TEST(forced_node_stays_active_until_another_probe_fails)
     ck_assert_int_eq(
         fixture_propose(&s, 0, FSM_PROMOTE, "server02 unhealthy for 120 s", &error), BATON_REFUSED);
     ck_assert_str_eq(
-        error.text, "server02 serves after a forced failover: the service stays there until that "
-                    "node is healthy, another probe fails there, or an operator moves it");
+        error.text,
+        "server02 serves after a forced failover: the service stays there until that "
+        "node is healthy, another probe fails there, or an operator moves it (hold forced)");
     smtp = &s.group->node[1].health.probe[0];
     smtp->status = smtp->last = GROUP_FAIL; /* a new failure since the forced move */
     ck_assert_int_eq(fixture_propose(&s, 0, FSM_PROMOTE, "smtp failed", &error), BATON_OK);
@@ -1530,7 +1535,7 @@ TEST(move_to_an_unreachable_node_is_refused_even_with_force)
     ck_assert_int_eq(s.group->node[1].fsm.state, FSM_UNKNOWN);
     ck_assert_int_eq(
         fixture_command(&s, GROUP_CMD_FAILOVER, 1, false, NULL, &error), BATON_REFUSED);
-    ck_assert_str_eq(error.text, "server02 can't be reached: ssh: no answer");
+    ck_assert_str_eq(error.text, "server02 can't be reached: ssh: no answer (hold unreachable)");
     ck_assert_int_eq(
         fixture_command(&s, GROUP_CMD_FAILOVER, 1, true, "I know", &error), BATON_REFUSED);
     ck_assert(fixture_is_running(&s, 0));
@@ -1568,7 +1573,7 @@ TEST(a_paused_group_observes_and_makes_no_move)
     mark_owner_unhealthy("smtp failed 3/3");
     ck_traced("server01 Active → Degraded: smtp failed 3/3");
     ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", &error), BATON_REFUSED);
-    ck_assert_str_eq(error.text, "the group is paused: pause by root: patch day");
+    ck_assert_str_eq(error.text, "the group is paused: pause by root: patch day (hold paused)");
     ck_assert_int_eq(
         fixture_command(&s, GROUP_CMD_FAILOVER, 1, false, NULL, &error), BATON_REFUSED);
     fixture_set_running(&s, 0, false); /* a manual stop */
@@ -1868,11 +1873,13 @@ TEST(remediation_attempts_are_limited)
         ev.u.remediation.why = "smtp failed";
         ck_assert_int_eq(fixture_send_event(&s, &ev, &error), BATON_OK);
         ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", &error), BATON_REFUSED);
-        ck_assert_str_eq(error.text, "the operation \"repair\" on server01 is under way");
+        ck_assert_str_eq(
+            error.text, "the operation \"repair\" on server01 is under way (hold busy)");
         fixture_advance(&s, 1000);
     }
     ck_assert_int_eq(fixture_send_event(&s, &ev, &error), BATON_REFUSED);
-    ck_assert_str_eq(error.text, "restart was tried 2 times on server01 within 1 min");
+    ck_assert_str_eq(
+        error.text, "restart was tried 2 times on server01 within 1 min (hold attempts)");
     ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", &error), BATON_OK);
     fixture_end(&s);
 }
@@ -1895,7 +1902,7 @@ TEST(restart_in_place_is_refused_while_an_unreachable_node_may_serve)
     ck_assert_int_eq(fixture_send_event(&s, &remediation, &error), BATON_REFUSED);
     ck_assert_str_eq(
         error.text, "an unreachable server might run the service; it must answer again, or you "
-                    "confirm it stopped");
+                    "confirm it stopped (hold no_plan)");
     s.split_brains = 0; /* a manual start caused the split brain */
     fixture_end(&s);
 }

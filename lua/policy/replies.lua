@@ -63,7 +63,7 @@ replies.MEANINGS = {
 ---@field request? "passed"|"failed"  how the request has ended. An SMTP dialogue passes if only the mail is refused
 ---@field refused? boolean  and not by a limit for this client
 ---@field within? integer   seconds
----@field text? string      a part of the detail
+---@field text? string      a part of the mail server's last line
 
 ---@param from integer
 ---@param to integer
@@ -129,13 +129,13 @@ local ROWS_OF = {
 ---@param key any  such as 503 or "500-599"
 ---@return integer?, integer?
 local function parse_codes(key)
-    local text = math.type(key) == "integer" and tostring(key) or key
-    if type(text) ~= "string" then
-        return nil
+    local from, to
+    if math.type(key) == "integer" then
+        from, to = key, key
+    elseif type(key) == "string" then
+        local first, last = key:match "^(%d%d?%d?%d?%d?)%-(%d%d?%d?%d?%d?)$"
+        from, to = tonumber(first), tonumber(last)
     end
-    local from, to = text:match "^(%d%d?%d?%d?%d?)%-(%d%d?%d?%d?%d?)$"
-    from = math.tointeger(from or text:match "^%d%d?%d?%d?%d?$")
-    to = math.tointeger(to) or from
     if from and from <= to then
         return from, to
     end
@@ -154,9 +154,13 @@ local function format_public()
 end
 
 -- Returns the rows of a probe's key `replies`, the narrowest first; or nil and an error.
----@param own any
+---@param p Probe
 ---@return ReplyRow[]?, string?
-local function read_own_rows(own)
+local function read_own_rows(p)
+    local own, lowest, highest = p.replies or {}, 100, 599
+    if p.kind == "exec" then
+        lowest, highest = 0, 65535
+    end
     local example = 'write replies = { [429] = "error", ["500-599"] = "warning" }'
     local rows = {}
     if type(own) ~= "table" then
@@ -166,6 +170,8 @@ local function read_own_rows(own)
         local from, to = parse_codes(key)
         if not (from and to) then
             return nil, ("replies: %s is no code or range of codes: %s"):format(tostring(key), example)
+        elseif from < lowest or to > highest then
+            return nil, ("replies: this probe's codes are %d to %d, not %s: %s"):format(lowest, highest, key, example)
         elseif not (replies.MEANINGS[name] or {}).public then
             return nil, ("replies: there is no reply '%s'; there are: %s"):format(tostring(name), format_public())
         end
@@ -192,9 +198,9 @@ end
 --- rows, and those precede the rows of the probe's kind.
 ---@param p Probe
 ---@param request table?  that of an HTTP probe
----@return userdata?, string?
+---@return any, string?
 function replies.compile(p, request)
-    local own, why = read_own_rows(p.replies or {})
+    local own, why = read_own_rows(p)
     if not own then
         return nil, why
     end
