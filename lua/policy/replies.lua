@@ -1,5 +1,5 @@
 --- The one judge of a probe's result. One table maps a code to a reply, and one maps a reply to its outcome. The
---- periodic probes, a start, the witness and preflight all use them; core/engine/policy/definition/replies.c applies them.
+--- periodic probes, a start, the witness and preflight all use them, through core/engine/policy/definition/replies.c.
 
 local remote = require "remote"
 local tables = require "tables"
@@ -19,27 +19,27 @@ replies.FULL = 75
 ---@field sessions? boolean  if the service answers its open sessions, the probe passes
 ---@field peers? boolean     it is this node's fault only if another node accepts the request
 ---@field write? boolean     if a second write with more patience completes, the probe passes
----@field public? boolean    a policy may give a code this reply
+---@field mappable? boolean  a policy may give a code this reply
 
 --- By the names of core/engine/group/reply.h.
 ---@type table<string, ReplyMeaning>
 replies.MEANINGS = {
-    ok             = { outcome = "pass", public = true },
+    ok             = { outcome = "pass", mappable = true },
     redirect       = { outcome = "pass" },
-    limited        = { outcome = "pass", error = true, public = true }, -- works, but not for this client
-    warning        = { outcome = "warn", public = true },
-    full           = { outcome = "warn", public = true }, -- has no free connection; a restart would end the others
+    limited        = { outcome = "pass", error = true, mappable = true }, -- works, but not for this client
+    warning        = { outcome = "warn", mappable = true },
+    full           = { outcome = "warn", mappable = true }, -- has no free connection; a restart would end the others
     no_space       = { outcome = "warn" }, -- a full share is full for all nodes
     misfit         = { outcome = "warn" }, -- the site answers, but the probe no longer fits it
     no_mailbox     = { outcome = "warn", error = true }, -- it is deleted on one server after the other
-    unavailable    = { outcome = "warn", error = true, peers = true, public = true },
+    unavailable    = { outcome = "warn", error = true, peers = true, mappable = true },
     deferred       = { outcome = "warn", error = true, peers = true }, -- a mail server's limit for this client
     refused        = { outcome = "warn", error = true, peers = true }, -- any other refusal of the mail
-    error          = { outcome = "fail", error = true, public = true },
-    no_backend     = { outcome = "fail", error = true, public = true },
+    error          = { outcome = "fail", error = true, mappable = true },
+    no_backend     = { outcome = "fail", error = true, mappable = true },
     no_storage     = { outcome = "fail", error = true },
     local_error    = { outcome = "fail", error = true },
-    busy           = { outcome = "fail", error = true, sessions = true, public = true },
+    busy           = { outcome = "fail", error = true, sessions = true, mappable = true },
     stalled        = { outcome = "fail", sessions = true }, -- has accepted a command, and not answered the next
     failed         = { outcome = "fail", sessions = true },
     closed         = { outcome = "fail", witness = true }, -- nothing listens on the port
@@ -143,10 +143,10 @@ local function parse_codes(key)
 end
 
 ---@return string
-local function format_public()
+local function format_mappable()
     local names = {}
     for _, name in ipairs(tables.list_keys(replies.MEANINGS)) do
-        if replies.MEANINGS[name].public then
+        if replies.MEANINGS[name].mappable then
             table.insert(names, name)
         end
     end
@@ -172,8 +172,8 @@ local function read_own_rows(p)
             return nil, ("replies: %s is no code or range of codes: %s"):format(tostring(key), example)
         elseif from < lowest or to > highest then
             return nil, ("replies: this probe's codes are %d to %d, not %s: %s"):format(lowest, highest, key, example)
-        elseif not (replies.MEANINGS[name] or {}).public then
-            return nil, ("replies: there is no reply '%s'; there are: %s"):format(tostring(name), format_public())
+        elseif not (replies.MEANINGS[name] or {}).mappable then
+            return nil, ("replies: there is no reply '%s'; there are: %s"):format(tostring(name), format_mappable())
         end
         table.insert(rows, row(from, to, name))
     end

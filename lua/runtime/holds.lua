@@ -12,7 +12,8 @@ local holds = {}
 
 --- The name of a hold, and a function that returns why it stands, and the seconds until it ends by itself. A function
 --- that tests several holds has no name, and returns that third.
----@alias HoldTest { [1]: string|false, [2]: fun(list: ResourceList, node: Node, other: any): string?, number?, string? }
+---@alias HoldTest { [1]: string|false, [2]: HoldFinder }
+---@alias HoldFinder fun(list: ResourceList, node: Node, other: any): string?, number?, string?
 
 -- Returns a function like a guard, whose fourth result is the name of the first hold that stands.
 ---@param list ResourceList

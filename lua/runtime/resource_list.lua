@@ -32,6 +32,7 @@ local SERVICE_RESTART = 30 -- seconds for the restart of a required service, wit
 ---@class Probe
 ---@field kind string
 ---@field role? string
+---@field every? number
 ---@field host? string
 ---@field port? integer
 ---@field path? string
@@ -52,6 +53,9 @@ local SERVICE_RESTART = 30 -- seconds for the restart of a required service, wit
 ---@field shares string[]             the names of the required probes of a share
 ---@field resolver? string            likewise
 ---@field lookups? string             likewise
+---@field uplink? string              likewise
+---@field heartbeat? string           likewise
+---@field shared_requirements string[]  the probes of what all nodes depend on
 ---@field filtered_at table<Node, number>  when a firewall was last seen to block a port of the node's service
 ---@field unproven table<string, boolean>  the probes that count on the active node only after they have once passed
 ---@field probes_of string[][]         the names of each resource's probes

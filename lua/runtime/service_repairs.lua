@@ -57,8 +57,8 @@ local function explain_failed_probe(list, node, i)
     return ("%s failed: %s"):format(name, node[name].detail)
 end
 
--- Returns the index of the first service that needs a restart and is not in the set `skipped`, and the reason. Otherwise
--- returns nil, and the reason and name of a hold, if one keeps a restart back.
+-- Returns the index of the first service that needs a restart and is not in the set `skipped`, and the reason.
+-- Otherwise returns nil, and the reason and name of a hold, if one keeps a restart back.
 local function find_restart(list, node, skipped)
     local held
     for i = #list + 1, #list.judged do

@@ -4,8 +4,8 @@ package.path = (arg[0]:match("^(.*)/[^/]*$") or ".") .. "/?.lua;" .. package.pat
 local minihost = require "minihost"
 local equal, test = minihost.equal, minihost.test
 
--- The function that finds a cause, the hold, and what it refuses: a Failover or last resort, a failBack, a Planned move,
--- a built-in Restart, and Any other repair.
+-- The function that finds a cause, the hold, and what it refuses: a Failover or last resort, a failBack, a Planned
+-- move, a built-in Restart, and Any other repair.
 local CAUSES = {
     { "futility.explain_target_link", "no_link", "F" },
     { "futility.explain_lost_link", "no_link", "R" },

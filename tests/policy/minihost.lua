@@ -209,7 +209,8 @@ function minihost.new(options)
         local row = env.require("tables").find(rows, function(r)
             local is_other_end = r.request == (result.ok and "failed" or "passed")
             local has_text = not r.text or result.out:lower():find(r.text, 1, true)
-            return code >= r.from and code <= r.to and not is_other_end and has_text and (result.refused or not r.refused)
+            local has_code = code >= r.from and code <= r.to
+            return has_code and not is_other_end and has_text and (result.refused or not r.refused)
         end)
         if not row then
             return result.ok, result.ok and "ok" or "none"

@@ -149,8 +149,8 @@ test("a witness follows redirects only within the site, and judges the last stat
         local list = { host = { operation_on = function() end, has_reached_address = function() end },
             lacks_link = function() return false end }
         local request = { url = "http://shop/", is_site = true, expect = expect, response_timeout = 1 }
-        return (host.require "witness".confirm(list, { kind = "http", port = 80, via = "floating", expect = expect }, request,
-            owner))
+        local page = { kind = "http", port = 80, via = "floating", expect = expect }
+        return (host.require "witness".confirm(list, page, request, owner))
     end
     equal(confirm { ["http://shop/"] = "301 https://WWW.shop:443/", ["https://WWW.shop:443/"] = "502 " }, false)
     equal(confirm { ["http://shop/"] = "301 https://other/", ["https://other/"] = "503 " }, true)

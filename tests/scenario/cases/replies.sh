@@ -27,7 +27,8 @@ wait_for test -s port || exit 2
 
 # preflight CODE FIELDS: prints the result of the check `probes` on a local node.
 preflight() {
-    local attributes="port='$(<port)' page='$page'"
+    local attributes
+    attributes="port='$(<port)' page='$page'"
     [ "$probe" = web_page ] || attributes="check='exit $1'"
     [ "$1" != 75 ] || attributes="check='echo Too many connections >&amp;2; exit 1'" # Only that makes a check full.
     echo "$1" >code
