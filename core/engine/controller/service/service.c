@@ -78,9 +78,12 @@ int64_t service_probe_pending_ms(const struct controller *c, int node, int probe
 static bool is_share_only_slow(const struct controller *c, int node, int probe)
 {
     const struct group_health *health = &c->group->node[node].health.probe[probe];
+    /* A node's results are also reset while it serves, as when the controller's link returns. */
+    bool is_served = c->outage.served_ms != 0 && !c->availability.down;
+    bool has_worked = health->status == GROUP_UNKNOWN ? is_served : health->status == GROUP_OK;
 
-    if (c->group->rules.probe[probe].role != GROUP_ROLE_SHARE || health->status != GROUP_OK ||
-        c->n_slots == 0 || !c->group->node[node].status.is_current) {
+    if (c->group->rules.probe[probe].role != GROUP_ROLE_SHARE || !has_worked || c->n_slots == 0 ||
+        !c->group->node[node].status.is_current) {
         return false;
     }
     return health->last == GROUP_OK || schedule_get_slot(c, node, probe)->witness != NULL;
