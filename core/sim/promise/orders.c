@@ -12,7 +12,9 @@ void promise_note_maintenance(struct promise *p, int node, bool begins, int64_t 
     struct promise_node *n = &p->node[node];
     bool must_leave = node == p->status.owner && n->maintenance.state != ORDER_IN_FORCE;
 
-    n->maintenance.until_wall_ms = until_wall_ms;
+    if (!begins || until_wall_ms != 0) { /* A second order without a time keeps the first one's. */
+        n->maintenance.until_wall_ms = until_wall_ms;
+    }
     if (begins) {
         set_state(p, node, must_leave ? ORDER_WAITING : ORDER_IN_FORCE);
     } else {
