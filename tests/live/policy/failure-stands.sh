@@ -15,14 +15,18 @@ lab_configure() { lab_group_xml "$@" | sed 's|<policy file="[^"]*"|<policy file=
 lab_guard every=0.5 timeout=3 failback_after=2
 require "the port probe has passed" wait_for lab_log_has "service unknown → ok"
 
-refuses_failback() { lab_baton status --why | grep 'is unrepaired; repair it'; }
+refuses_failback() { lab_baton status --why | grep 'no failback to server01: .*(hold unrepaired)'; }
 
 lab_kill_service server01
 require "the repair cures the service" wait_for lab_log_has "Degraded → Active"
 check "it ran once" test "$(lab_log_has 'own restart on server01 begins' | wc -l)" = 1
 check "the service stays" lab_is_active server01
 
-extend_unit server01 'ExecStartPre=test -e /run/repaired' '[Unit]' StartLimitIntervalSec=0
+# Equal units, or the check same-software would hold the failback first.
+lab_on server02 touch /run/repaired
+for node in server01 server02; do
+    extend_unit $node 'ExecStartPre=test -e /run/repaired' '[Unit]' StartLimitIntervalSec=0
+done
 lab_kill_service server01
 require "server02 takes over" wait_for lab_is_active server02
 check "the failback is refused" wait_for refuses_failback
