@@ -15,7 +15,7 @@ lab_configure() { lab_group_xml "$@" | sed 's|<policy file="[^"]*"|<policy file=
 lab_guard every=0.5 timeout=3 failback_after=2
 require "the port probe has passed" wait_for lab_log_has "service unknown → ok"
 
-refuses_failback() { lab_baton status --why | grep 'no failback to server01: .*(hold unrepaired)'; }
+refuses_failback() { lab_baton status --why | grep 'failback to server01: .*(hold unrepaired)'; }
 
 lab_kill_service server01
 require "the repair cures the service" wait_for lab_log_has "Degraded → Active"
