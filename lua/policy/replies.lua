@@ -107,22 +107,42 @@ local function list_page_rows(p, request)
     if p.expect then
         return PAGE_ERRORS
     end
-    local is_site, is_to_service = request and request.is_site, not p.host or p.via == "floating"
-    return tables.join(PAGE, is_site and SITE or {}, is_to_service and UNAVAILABLE or {}, PAGE_ERRORS)
+    local rows = PAGE
+    if request and request.is_site then
+        rows = tables.join(rows, SITE)
+    end
+    local is_to_service = not p.host or p.via == "floating"
+    if is_to_service then
+        rows = tables.join(rows, UNAVAILABLE)
+    end
+    return tables.join(rows, PAGE_ERRORS)
 end
 
 -- The probe of the floating address tests only the path to the service.
 ---@param p Probe
 ---@return ReplyRow[]
 local function list_mail_rows(p)
-    return tables.join(MAIL_ERRORS, p.role == "clients" and {} or MAIL_REFUSALS)
+    if p.role == "clients" then
+        return MAIL_ERRORS
+    end
+    return tables.join(MAIL_ERRORS, MAIL_REFUSALS)
+end
+
+---@param p Probe
+---@return ReplyRow[]
+local function list_command_rows(p)
+    local rows = WARNINGS[p.warning_code] or {}
+    if p.role == "disk" then
+        return tables.join(rows, WRITE)
+    end
+    return rows
 end
 
 ---@type table<string, fun(p: Probe, request: table?): ReplyRow[]>
 local ROWS_OF = {
     http = list_page_rows, smtp = list_mail_rows, imap = list_mail_rows, pop3 = list_mail_rows,
     tcp = function() return tables.join(FULL, MAIL_ERRORS) end,
-    exec = function(p) return tables.join(WARNINGS[p.warning_code] or {}, p.role == "disk" and WRITE or {}) end,
+    exec = list_command_rows,
     share = function() return tables.join(NO_SPACE, WRITE, SHARE) end,
 }
 
@@ -200,14 +220,19 @@ end
 ---@param request table?  that of an HTTP probe
 ---@return any, string?
 function replies.compile(p, request)
-    local own, why = read_own_rows(p)
-    if not own then
+    local rows, why = read_own_rows(p)
+    if not rows then
         return nil, why
     end
     local status = p.kind == "http" and math.tointeger(p.expect)
-    local expected = status and { row(status, status, "ok") } or {}
-    local usual = ROWS_OF[p.kind] and ROWS_OF[p.kind](p, request) or {}
-    return core.compile_replies(tables.join(expected, own, usual))
+    if status then
+        table.insert(rows, 1, row(status, status, "ok"))
+    end
+    local list_usual_rows = ROWS_OF[p.kind]
+    if list_usual_rows then
+        rows = tables.join(rows, list_usual_rows(p, request))
+    end
+    return core.compile_replies(rows)
 end
 
 --- Returns whether the result of a probe's request passes, and its reply.

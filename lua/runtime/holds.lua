@@ -114,7 +114,10 @@ local function list_isolation_tests(list)
     local not_isolated = isolation.not_isolated(list.uplink, heartbeat)
     return { { "cut_off", function(_, target, view)
         local is_connected, why = not_isolated(target, view)
-        return not is_connected and why or nil
+        if is_connected then
+            return nil
+        end
+        return why
     end } }
 end
 
@@ -136,7 +139,10 @@ end
 ---@return fun(list: ResourceList, node: Node): string?
 local function unless_broken(explain)
     return function(list, node)
-        return not list:find_broken_resource(node) and explain(list, node) or nil
+        if list:find_broken_resource(node) then
+            return nil
+        end
+        return (explain(list, node))
     end
 end
 

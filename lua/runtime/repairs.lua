@@ -237,7 +237,10 @@ function repairs.build(list, wanted)
     end
     table.insert(items, make_added_start(list))
     for _, item in ipairs(items) do
-        local tests = tables.join(item.helps or {}, not item.requirement and list.required[1] and holds.REPAIR or {})
+        local tests = item.helps or {}
+        if list.required[1] and not item.requirement then
+            tests = tables.join(tests, holds.REPAIR)
+        end
         item.helps = holds.make_repair_check(list, tests)
     end
     return items
