@@ -13,7 +13,7 @@ local resource_merge = {}
 local MODULES = { unit = "systemd", service = "windows", ["iis-pool"] = "iis", compose = "container" }
 
 local OPTIONS = { "port", "expect", "page", "listen", "shared_port", "check", "start_timeout", "stop_timeout",
-    "start_hook", "before_start" }
+    "start_hook", "before_start", "optional" }
 
 local function identify(r)
     local name = r.kind == "unit" and r.unit or r.name

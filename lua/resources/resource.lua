@@ -76,6 +76,7 @@ resource.configure {
 ---@field disk? boolean         the resource is a file system or volume: a stop script stops it after all processes
 ---@field directory? string     the mount point, if the resource mounts a file system
 ---@field exclusive? boolean    false: the resource may run on two nodes, and its stop is not awaited (default: true)
+---@field optional? boolean     the service works without it: it starts last, is restarted alone, and moves nothing
 ---@field stops_first? boolean  the resource is stopped before all others, regardless of its position in the list
 ---@field port? integer         a TCP port, which is probed. A listener on it blocks a start on other nodes
 ---@field expect? string        the required prefix of the first line that the service sends on `port`
@@ -105,11 +106,12 @@ local KEYS = {
     probes = "table", check = "string", checks = "table or function", unit = "string",
     start_grace = "duration", status_is_proof = "boolean", directory = "string", tripwire = "boolean",
     disk = "boolean", autostart = "table", interface = "string", page = "string", listen = "string",
+    optional = "boolean",
 }
 
 -- The options that every kind of resource accepts from a policy.
 local OPTIONS = { "port", "expect", "page", "listen", "shared_port", "probes", "check", "start_timeout",
-    "stop_timeout", "start_hook", "before_start" }
+    "stop_timeout", "start_hook", "before_start", "optional" }
 
 local function join_keys(set)
     return table.concat(tables.list_keys(set), ", ")
@@ -148,7 +150,7 @@ end
 --- Creates a resource from its start, stop and status commands. Raises an error for a missing, unknown or wrong field.
 ---@param spec ResourceSpec
 ---@param options? table  the user's options: port, expect, page, listen, shared_port, probes, check, start_hook,
----   before_start, start_timeout and stop_timeout override those of `spec`
+---   before_start, optional, start_timeout and stop_timeout override those of `spec`
 ---@return Resource
 function resource.new(spec, options)
     local r = tables.merge({}, spec)
@@ -239,7 +241,8 @@ function resource.flatten(items)
 end
 
 local COMMON_ATTRIBUTES = { port = "integer", expect = "string", shared_port = "boolean", check = "string",
-    before_start = "string", start_timeout = "duration", stop_timeout = "duration", page = "string", listen = "string" }
+    before_start = "string", start_timeout = "duration", stop_timeout = "duration", page = "string", listen = "string",
+    optional = "boolean" }
 
 local function unless_negative(number)
     if number and number >= 0 then
