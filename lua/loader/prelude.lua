@@ -67,7 +67,8 @@ local function make_step(verb)
 end
 
 local probes = { run_once = with_resources(probe_runner.run_once), confirm = with_resources(probe_runner.run),
-    check_sessions = with_resources(probe_runner.check_sessions), clock = kinds.clock.run }
+    check_sessions = with_resources(probe_runner.check_sessions), clock = kinds.clock.run,
+    judge_refusal = with_resources(probe_runner.judge_refusal) }
 
 core.method("condition_of", core.keep_caller(with_resources(status_runner.get_condition)))
 
@@ -85,7 +86,7 @@ return {
     request = probe_runner.build_request,
     replies = probe_runner.compile_replies,
     probe = probes.confirm,
-    send_mail = with_resources(probe_runner.send_mail),
+    refusal = probes.judge_refusal,
     sessions = probes.check_sessions,
     resource_status = function(index, node) return status_runner.check_node(resources, node, index == 2) end,
     track_pending = with_resources(status_runner.track_pending),

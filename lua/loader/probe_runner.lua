@@ -53,23 +53,25 @@ end
 ---@param node Node
 ---@return boolean? ok, string? detail, number? value, string? reply
 ---@return boolean? is_unreachable  there is no route, or a firewall has rejected the connection
+---@return table? result  of its request
 function probe_runner.run_once(list, p, node)
     local wanted = probe_runner.build_request(p, node)
     if wanted then
         local result = core.wait(wanted.kind, wanted)
         local ok, reply = replies.judge(p, wanted, result)
-        return ok, result.detail, nil, reply, result.unreachable
+        return ok, result.detail, nil, reply, result.unreachable, result
     end
     return probe_runner.run(list, p, node)
 end
 
---- Sends the test mail of an smtp probe; see witness.send_mail. Waits.
+--- Judges the refusal that an smtp probe has got; see refusals.judge. Waits.
 ---@param list ResourceList
 ---@param p table  a probe
 ---@param node Node
----@return any ...  the probe's result
-function probe_runner.send_mail(list, p, node)
-    return require("witness").send_mail(list, p, kinds[p.kind].request(p, node), node)
+---@param refusal Refusal
+---@return boolean?
+function probe_runner.judge_refusal(list, p, node, refusal)
+    return require("refusals").judge(list, p, kinds[p.kind].request(p, node), node, refusal)
 end
 
 --- Finds out whether the probe's service is only full; see sessions.judge. Waits.

@@ -32,6 +32,7 @@ end
 function status_runner.check_node(list, node, periodic)
     local housekeeping = require "housekeeping"
     require("futility").track_outages(list)
+    require("refusals").track(list, node)
     housekeeping.share_power_state(list, node)
     local status, why = require("node_report").fetch(list, node, periodic)
     status_runner.track_pending(list)

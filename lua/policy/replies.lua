@@ -17,7 +17,7 @@ replies.FULL = 75
 ---@field error? boolean     the service has turned the request down, so it accepts connections
 ---@field witness? boolean   if another node gets an answer, the probe passes
 ---@field sessions? boolean  if the service answers its open sessions, the probe passes
----@field peers? boolean     it is this node's fault only if another node accepts the request
+---@field peers? boolean     what other nodes answer may make it a failure; see refusal.c
 ---@field write? boolean     if a second write with more patience completes, the probe passes
 ---@field mappable? boolean  a policy may give a code this reply
 
@@ -31,7 +31,7 @@ replies.MEANINGS = {
     full           = { outcome = "warn", mappable = true }, -- has no free connection; a restart would end the others
     no_space       = { outcome = "warn" }, -- a full share is full for all nodes
     misfit         = { outcome = "warn" }, -- the site answers, but the probe no longer fits it
-    no_mailbox     = { outcome = "warn", error = true }, -- it is deleted on one server after the other
+    no_mailbox     = { outcome = "warn", error = true, peers = true }, -- the recipient is unknown
     unavailable    = { outcome = "warn", error = true, peers = true, mappable = true },
     deferred       = { outcome = "warn", error = true, peers = true }, -- a mail server's limit for this client
     refused        = { outcome = "warn", error = true, peers = true }, -- any other refusal of the mail

@@ -1,14 +1,22 @@
 --- Runs the probes that a start waits for.
 
+local refusals = require "refusals"
 local replies  = require "replies"
 local resource = require "resource"
 local sessions = require "sessions"
+local tables   = require "tables"
 
 local start_probes = {}
 
 local CLIENTS_TIMEOUT = 2   -- seconds for other hosts to update their ARP caches after a move
 local CONFLICT_EVERY  = 5   -- seconds between two checks whether another machine has the floating address
 local WITNESS_EVERY   = 1.5 -- seconds between two tries from another node while a probe is rejected
+local REFUSAL_EVERY   = 2   -- seconds between two tries while a mail server refuses the mail; it logs each
+local MILTER_WAIT     = 20  -- seconds for which the addresses wait for a mail server that refuses all mail
+local BOUNCE_WAIT     = 4   -- seconds for which a start bears a refusal of the recipient; senders give such mail up
+
+-- By node: the SMTP probe whose mail was still refused when the start went on to the next resource.
+local postponed = {} ---@type table<Node, { name: string, index: integer }>
 
 -- Returns the probes that a start waits for. Probes of a floating address wait for the last address.
 local function list_names(list, index, node)
@@ -64,7 +72,7 @@ local function is_only_full(list, p, node, seconds)
 end
 
 -- Runs a probe now. The result is "error" if the probe's function fails. `may_be_rejected`: suspect a firewall even
--- without a timeout. Waits.
+-- without a timeout. The third result is the Refusal with which a mail server fails the probe. Waits.
 local function run_probe(list, name, node, may_be_rejected)
     local p = adapt_timeout(list, list.probes[name], node)
     local stubbed = list.host.probe_stub(node, name)
@@ -74,7 +82,12 @@ local function run_probe(list, name, node, may_be_rejected)
         return list.host.isolate(name, list.host.run_probe, p, node)
     end
     local began = now()
-    local ok, detail, _, reply, is_unreachable = list.host.run_probe(p, node)
+    local ok, detail, _, reply, is_unreachable, result = list.host.run_probe(p, node)
+    local refusal = refusals.read(p, reply, result)
+    if refusal and list.host.judge_refusal(p, node, refusal) == false then
+        return false, detail, refusal
+    end
+    refusals.track_reply(p, node, reply)
     local seconds = now() - began
     local is_rejected = reply == "closed" or is_unreachable
     local is_blocked = may_be_rejected and is_rejected
@@ -104,11 +117,36 @@ function Poller:try_probe(name)
     end
     self.witness_at = self.witness_at or now() + WITNESS_EVERY
     local is_due = now() >= self.witness_at
-    local ok, detail = run_probe(self.list, name, self.node, is_due)
+    local ok, detail, refusal = run_probe(self.list, name, self.node, is_due)
     if is_due and not ok then
         self.witness_at = now() + WITNESS_EVERY
     end
-    return ok, detail
+    return ok, detail, ok == false and refusal or nil
+end
+
+-- Returns the index of the next service that the start has still to start, or nil; and whether an address follows.
+function Poller:find_next()
+    local precedes_address = false
+    for i = self.index + 1, #self.list do
+        local r = self.list[i]
+        local is_due = not r.optional and self.list:get_state(self.node, i) ~= "running"
+        if is_due and not r.address then
+            return i, precedes_address
+        end
+        precedes_address = precedes_address or is_due
+    end
+    return nil, precedes_address
+end
+
+-- Returns true if the start goes on although mail is refused. The next service may be the milter, and takes over the
+-- wait. The clients of the other services need the addresses, and the recheck at the start's end then fails it.
+function Poller:postpone(name, refusal)
+    local index, precedes_address = self:find_next()
+    if index then
+        postponed[self.node] = { name = name, index = index }
+        return true
+    end
+    return precedes_address and now() >= self.refused_at + (refusals.is_general(refusal) and MILTER_WAIT or BOUNCE_WAIT)
 end
 
 -- Returns a text if another machine has the floating address. Waits.
@@ -159,17 +197,28 @@ function Poller:poll()
             self.clients_due = now() + CLIENTS_TIMEOUT
         end
         local began = now()
-        local ok, detail = self:try_probe(name)
+        local ok, detail, refusal = self:try_probe(name)
+        self.refused_at = self.refused_at or (refusal and began)
         local excuse = not ok and self:find_excuse(name, ok)
         if ok == "error" then
             self.warning = ("the probe %s has an error: %s"):format(name, detail)
         elseif ok then
             self.list:get_start_record().passed:add(name)
+            if (postponed[self.node] or {}).name == name then
+                postponed[self.node] = nil
+            end
         elseif excuse then
             self.warning = ("the probe %s fails (%s), but %s"):format(name, detail, excuse)
+        elseif refusal and self:postpone(name, refusal) then
+            self.warning = ("%s is running, but the probe %s still fails: %s"):format(self.resource.name, name, detail)
+        elseif refusal and not refusals.is_general(refusal) and began >= self.refused_at + BOUNCE_WAIT then
+            return false, ("the probe %s fails: %s"):format(name, detail)
         elseif self:are_clients_overdue(began) then
             return false, "no answer at the floating address: " .. tostring(detail)
         else
+            if refusal then
+                sleep(REFUSAL_EVERY)
+            end
             return nil, ("waiting for the probe %s: %s"):format(name, detail)
         end
         table.remove(self.names, 1)
@@ -185,8 +234,14 @@ end
 ---   floating address; true: probe again
 ---@return fun(): boolean?, string?
 function start_probes.make_poller(list, index, node, on_unanswered)
-    local poller = setmetatable({ list = list, node = node, resource = list.judged[index], conflict_at = now(),
-        names = list_names(list, index, node), on_unanswered = on_unanswered }, Poller)
+    local names, awaited = list_names(list, index, node), postponed[node]
+    if awaited and awaited.index ~= index then
+        postponed[node] = list.judged[index].address and awaited or nil
+    elseif awaited and not tables.contains(names, awaited.name) then
+        table.insert(names, awaited.name)
+    end
+    local poller = setmetatable({ list = list, node = node, index = index, resource = list.judged[index],
+        conflict_at = now(), names = names, on_unanswered = on_unanswered }, Poller)
     return function() return poller:poll() end
 end
 

@@ -24,6 +24,7 @@ local SMTP    = remote.LIMIT .. script_file "probe/smtp.sh"
 local WAIT = 2 -- seconds for a connection and its answer
 local KNOCK_WAIT = 0.25 -- seconds for a TCP handshake between two servers
 local REDIRECTS_MAX = 5
+local GREYLISTED = 450
 
 local MAIL_PORTS = { smtp = 25, pop3 = 110, imap = 143 }
 
@@ -376,24 +377,37 @@ function witness.confirm(list, p, request, node)
     return false, "no connection, neither from the controller nor from another node"
 end
 
---- Repeats from a standby the dialogue in which the mail server of `node` has refused the controller's mail. Waits.
+--- Repeats from the standbys the dialogue in which the mail server of `node` has refused the controller's mail. Waits.
 ---@param list ResourceList
 ---@param p Probe
 ---@param request table  the probe's request
 ---@param node Node
----@return boolean accepts  false also if no standby can try it
-function witness.send_mail(list, p, request, node)
+---@param code integer  of that refusal
+---@param tries_loopback boolean  also from the node itself, which limits for clients seldom apply to
+---@return boolean? accepts  nil: no sender has got an acceptance, or the same refusal
+function witness.send_mail(list, p, request, node, code, tries_loopback)
     local port = witness.get_port(p, request)
+    local is_accepted, is_refused = false, false
     local function send(from)
-        local command = { "sh", "-c", SMTP, "sh", node.address, tostring(port), request.recipient,
-            mail_address.format_host(from.address), known_ports.find_goodbye(request.greeting) }
-        return from:exec { command = command, query = ("mail:%d:%s"):format(port, node.address) }
+        local command = { "sh", "-c", SMTP, "sh", from == node and "127.0.0.1" or node.address, tostring(port),
+            request.recipient, mail_address.format_host(from.address), known_ports.find_goodbye(request.greeting) }
+        local result = from:exec { command = command, query = ("mail:%d:%s"):format(port, node.address) }
+        local answer = tonumber(result.out:match "^%d%d%d")
+        is_refused = is_refused or answer == code
+        is_accepted = is_accepted or result.ok or (answer == GREYLISTED and code ~= GREYLISTED)
+        return result
     end
     if remote.on_windows() or not (request.recipient and request.greeting) then
-        return false
+        return nil
     end
-    local standby, result = ask_standbys(list, node, node.address, send)
-    return standby ~= nil and (result.ok or result.out:find "^450" ~= nil) -- 450 is greylisting.
+    ask_standbys(list, node, node.address, send)
+    if tries_loopback and not is_accepted then
+        send(node)
+    end
+    if is_accepted or is_refused then
+        return is_accepted
+    end
+    return nil
 end
 
 return witness

@@ -22,7 +22,7 @@
 ---@field resting boolean  the probe's option `on` keeps it from running on this node
 ---@field status "ok"|"failed"|"unknown"|"resting"
 ---@field last "ok"|"failed"|"unknown"  the latest result, even if `status` has not changed yet
----@field refused boolean  the connection was rejected, or mail that another node accepts
+---@field refused boolean  the connection was rejected, or the probe fails for refused mail
 ---@field reply string     what the latest result says, such as "ok", "limited" or "error"
 ---@field run integer      how many consecutive times the probe has returned its current result
 ---@field latency number   seconds that the latest probe took

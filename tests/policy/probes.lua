@@ -75,7 +75,8 @@ local function send_mail(answers, request, is_silent)
     local asked = {}
     local host = minihost.new { answer = function(sent)
         equal({ table.unpack(sent.command, 5) },
-            { "10.9.0.1", "25", "ann@example.org", ("[%s]"):format(sent.node.address), "QUIT\r\n" })
+            { sent.node.owns_group and "127.0.0.1" or "10.9.0.1", "25", "ann@example.org",
+                ("[%s]"):format(sent.node.address), "QUIT\r\n" })
         table.insert(asked, sent.node.name)
         return answers[#asked]
     end }
@@ -83,7 +84,8 @@ local function send_mail(answers, request, is_silent)
     host.node("server02", { address = "10.9.0.2", silent = is_silent or false })
     host.node("server03", { address = "10.9.0.3" })
     request = request or { recipient = "ann@example.org", greeting = "220" }
-    return { host.require("witness").send_mail({}, { kind = "smtp" }, request, node), table.unpack(asked) }
+    local accepts = host.require("witness").send_mail({}, { kind = "smtp" }, request, node, 451, answers[3] ~= nil)
+    return { accepts == nil and "unknown" or accepts, table.unpack(asked) }
 end
 
 test("a server accepts mail if it accepts or greylists that of a standby", function()
@@ -93,13 +95,47 @@ test("a server accepts mail if it accepts or greylists that of a standby", funct
     equal(send_mail { refused, {} }, { true, "server02", "server03" })
     equal(send_mail { greylisted, greylisted }[1], true)
     equal(send_mail { refused, refused }[1], false)
-    equal(send_mail { { code = 1, out = "550 see rule 450\n" }, { unknown = true, code = -1 } }[1], false)
+    equal(send_mail { refused, refused, {} }, { true, "server02", "server03", "server01" })
 end)
 
-test("a mail that no standby can repeat is not accepted", function()
-    equal(send_mail { { code = 127 }, { unknown = true, code = -1 } }[1], false)
-    equal(send_mail({}, { greeting = "220" }), { false })
-    equal(send_mail({}, { recipient = "ann@example.org" }), { false })
+test("a refusal that no other sender gets is not confirmed", function()
+    equal(send_mail { { code = 1, out = "550 see rule 450\n" }, { unknown = true, code = -1 } }[1], "unknown")
+    equal(send_mail { { code = 127 }, { unknown = true, code = -1 } }[1], "unknown")
+    equal(send_mail({}, { greeting = "220" }), { "unknown" })
+    equal(send_mail({}, { recipient = "ann@example.org" }), { "unknown" })
+end)
+
+-- Returns the verdict on a refusal by the active server01, which every other sender gets too.
+local function judge_refusal(reply, line, acceptor)
+    local host = minihost.new { answer = function() return { code = 1, out = line } end }
+    local nodes = { server01 = host.node("server01", { owns_group = true }), server02 = host.node "server02" }
+    local refusals, p = host.require "refusals", { kind = "smtp", recipient = "ann@example.org" }
+    if acceptor then
+        refusals.track_reply(p, { name = acceptor, owns_group = true }, "ok")
+    end
+    local verdict = refusals.judge({}, p, { recipient = p.recipient, greeting = "220" }, nodes.server01,
+        { reply = reply, code = tonumber(line:sub(1, 3)), line = line })
+    return verdict == false and "failure" or "warning"
+end
+
+test("a refusal fails if it concerns all mail, or has come with a move", function()
+    for line, reply in pairs { ["451 4.7.1 Service unavailable - try again later"] = "refused",
+        ["550 5.5.0 Service unavailable"] = "refused" } do
+        equal({ judge_refusal(reply, line), judge_refusal(reply, line, "server01") }, { "failure", "failure" })
+    end
+    for line, reply in pairs { ["550 5.1.1 <ann@example.org>: User unknown"] = "no_mailbox",
+        ["454 4.7.1 <ann@example.org>: Relay access denied"] = "refused",
+        ["554 5.7.1 <ann@example.org>: Recipient address rejected: Access denied"] = "deferred" } do
+        equal({ judge_refusal(reply, line), judge_refusal(reply, line, "server01"),
+            judge_refusal(reply, line, "server02") }, { "warning", "warning", "failure" })
+    end
+end)
+
+test("greylisting, a demand for a login and a full mailbox never fail", function()
+    for _, line in ipairs { "450 4.2.0 Greylisted", "452 4.2.2 Mailbox is full", "552 5.2.2 Over quota",
+        "554 5.2.2 Over quota", "530 5.7.0 Must issue a STARTTLS command first" } do
+        equal(judge_refusal("deferred", line, "server02"), "warning")
+    end
 end)
 
 minihost.finish()

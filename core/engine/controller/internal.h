@@ -83,6 +83,7 @@ struct schedule_slot {
     int64_t witness_ms;          /* when that began */
     char refusal[160];           /* the result that a witness is to confirm; see refusal.c */
     double refusal_code;
+    enum group_reply refusal_reply;
     int64_t write_hung_ms; /* when a second write has last failed; see slow_write.c */
     struct slot_sessions sessions;
     struct node_events events;   /* of the status check */
@@ -541,7 +542,7 @@ bool slot_ask_opinion(struct schedule_slot *slot, enum slot_question question, i
 
 /* refusal.c: refusal_judge compares a reply with those of the other nodes. Both return true if
  * `seen` is to be reported. */
-bool refusal_judge(struct schedule_slot *slot, struct policy_result *seen);
+bool refusal_judge(struct schedule_slot *slot, const char *line, struct policy_result *seen);
 bool refusal_end(
     struct schedule_slot *slot, const struct policy_result *result,
     struct controller_observation *seen, char text[GROUP_TEXT_MAX]);

@@ -328,7 +328,7 @@ enum baton_err policy_set_undo_data(
 
 enum policy_entry {
     POLICY_PROBE = 0, /* runs the scripted probe `index` */
-    POLICY_SEND_MAIL, /* repeats the SMTP probe `index` from another node. OK: it was accepted */
+    POLICY_REFUSAL,   /* see policy_judge_refusal */
     POLICY_SESSIONS,  /* after probe `index` got no answer. OK: the service is only full */
     POLICY_STATUS,    /* checks the resources on a node. OK: they run; FAIL: they don't */
     POLICY_FENCE,
@@ -391,6 +391,20 @@ struct policy_result policy_judge_reply(
     const struct world_result *result);
 
 typedef void policy_done_fn(void *arg, const struct policy_result *result);
+
+/* The reply with which a mail server has refused the recipient of a probe. */
+struct policy_refusal {
+    enum group_reply reply;
+    int code;
+    const char *line;
+    bool is_accepted_elsewhere;
+};
+
+/* Starts the task of lua/runtime/refusals.lua, like policy_start_task. FAIL: the probe has failed;
+ * OK: only the controller's mail is refused; UNKNOWN: the reply stands as a warning. */
+struct policy_task *policy_judge_refusal(
+    struct policy *policy, int probe, int node, int64_t deadline_ms,
+    const struct policy_refusal *refusal, policy_done_fn *done, void *arg);
 
 /* Starts a task for `node`. `done` is called exactly once, and never from within policy_start_task.
  * At `deadline_ms` (absolute) the task times out, with GROUP_UNKNOWN for probes and status checks

@@ -92,7 +92,13 @@ void sim_request_connect(struct sim *sim, struct event *event)
     } else if (strncmp(event->payload->action, "mail:", 5) == 0) {
         const struct sim_resource *server = ports_find_listener(sim, place - SIM_NODE, port);
 
-        event->code = server != NULL && server->refuses_mail;
+        if (server != NULL && server->refuses_mail) {
+            memory_replace_string(&event->payload->out, "451 4.7.1 Service unavailable\n");
+            event->code = 1;
+        } else if (sim->node[place - SIM_NODE].lacks_mailbox) {
+            memory_replace_string(&event->payload->out, "550 5.1.1 User unknown\n");
+            event->code = 1;
+        }
     }
     event->end = event->code == 0 ? END_DONE : END_NO;
 }

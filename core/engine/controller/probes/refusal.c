@@ -3,11 +3,9 @@
  *
  *     reply         another node accepts    no other node accepts
  *     unavailable   failure                 warning
- *     refused       failure                 warning
  *     deferred      warning                 pass
  *
- * Not every limit of a mail server says that it is one. So before `refused` counts as a failure,
- * another node sends the same mail. */
+ * lua/runtime/refusals.lua then decides whether a mail server's refusal is a failure. */
 #include "base/text.h"
 #include "engine/controller/internal.h"
 
@@ -30,13 +28,18 @@ bool refusal_end(
 {
     bool is_limit = result->outcome == GROUP_OK;
 
+    seen->outcome = result->outcome == GROUP_FAIL ? GROUP_FAIL : GROUP_OK;
+    seen->value = slot->refusal_code;
+    seen->detail = text;
+    if (result->outcome == GROUP_UNKNOWN) {
+        seen->reply = slot->refusal_reply;
+        text_copy(text, GROUP_TEXT_MAX, slot->refusal);
+        return true;
+    }
+    seen->reply = is_limit ? GROUP_REPLY_DEFERRED : GROUP_REPLY_REFUSED;
     snprintf(
         text, GROUP_TEXT_MAX, "takes no mail%s: %s", is_limit ? " from the controller" : "",
         slot->refusal + strcspn(slot->refusal, "\""));
-    seen->outcome = is_limit ? GROUP_OK : GROUP_FAIL;
-    seen->reply = is_limit ? GROUP_REPLY_DEFERRED : GROUP_REPLY_REFUSED;
-    seen->value = slot->refusal_code;
-    seen->detail = text;
     return true;
 }
 
@@ -50,7 +53,11 @@ static bool is_accepted_elsewhere(const struct schedule_slot *slot)
     bool is_accepted = false;
 
     for (int node = 0; node < c->group->n_nodes; node++) {
-        if (node == slot->node || !accepts_request(c->group, node, slot->probe)) {
+        const struct schedule_slot *other = schedule_get_slot(c, node, slot->probe);
+        bool has_just_refused = other->witness != nullptr && other->question == SLOT_ASKS_MAIL;
+
+        if (node == slot->node || has_just_refused ||
+            !accepts_request(c->group, node, slot->probe)) {
             continue;
         }
         if (is_new) { /* The cause may have reached that node too. */
@@ -62,22 +69,31 @@ static bool is_accepted_elsewhere(const struct schedule_slot *slot)
     return is_accepted;
 }
 
-bool refusal_judge(struct schedule_slot *slot, struct policy_result *seen)
+bool refusal_judge(struct schedule_slot *slot, const char *line, struct policy_result *seen)
 {
-    bool is_own_fault = is_accepted_elsewhere(slot);
+    struct controller *c = slot->controller;
+    struct policy_refusal refusal = {
+        .reply = seen->reply,
+        .code = (int)seen->value,
+        .line = line,
+        .is_accepted_elsewhere = is_accepted_elsewhere(slot),
+    };
 
-    if (seen->reply == GROUP_REPLY_DEFERRED) {
-        seen->reply = is_own_fault ? GROUP_REPLY_DEFERRED : GROUP_REPLY_LIMITED;
+    if (seen->reply == GROUP_REPLY_UNAVAILABLE) {
+        seen->outcome = refusal.is_accepted_elsewhere ? GROUP_FAIL : seen->outcome;
         return true;
     }
-    if (!is_own_fault) {
-        return true;
+    if (seen->reply == GROUP_REPLY_DEFERRED && !refusal.is_accepted_elsewhere) {
+        seen->reply = GROUP_REPLY_LIMITED;
     }
-    if (seen->reply != GROUP_REPLY_REFUSED) {
-        seen->outcome = GROUP_FAIL;
-        return true;
+    if (slot->witness == nullptr) {
+        text_copy(slot->refusal, sizeof slot->refusal, seen->detail);
+        slot->refusal_code = seen->value;
+        slot->refusal_reply = seen->reply;
+        slot->question = SLOT_ASKS_MAIL;
+        slot->witness = policy_judge_refusal(
+            c->policy, slot->probe, slot->node, world_now_ms(c->world) + SEND_MS, &refusal,
+            c->on->opinion, slot);
     }
-    text_copy(slot->refusal, sizeof slot->refusal, seen->detail);
-    slot->refusal_code = seen->value;
-    return !slot_ask_opinion(slot, SLOT_ASKS_MAIL, SEND_MS);
+    return slot->witness == nullptr;
 }

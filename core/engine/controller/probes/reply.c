@@ -225,7 +225,7 @@ bool reply_read(
     if (is_hung_check(slot, result)) {
         seen->outcome = GROUP_FAIL;
     }
-    if (c->group->rules.reply[seen->reply].asks_peers && !refusal_judge(slot, seen)) {
+    if (c->group->rules.reply[seen->reply].asks_peers && !refusal_judge(slot, result->out, seen)) {
         slot_end_run(slot);
         return false;
     }

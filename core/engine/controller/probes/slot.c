@@ -171,8 +171,8 @@ bool slot_ask_opinion(struct schedule_slot *slot, enum slot_question question, i
     if (slot->witness == nullptr) {
         slot->question = question;
         slot->witness = policy_start_task(
-            c->policy, question == SLOT_ASKS_MAIL ? POLICY_SEND_MAIL : POLICY_PROBE, slot->probe,
-            slot->node, world_now_ms(c->world) + timeout_ms, c->on->opinion, slot, nullptr);
+            c->policy, POLICY_PROBE, slot->probe, slot->node, world_now_ms(c->world) + timeout_ms,
+            c->on->opinion, slot, nullptr);
     }
     return slot->witness != nullptr;
 }

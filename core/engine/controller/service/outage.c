@@ -170,7 +170,7 @@ static void track_doubt(struct controller *c, const struct controller_service *s
     }
 }
 
-/* A refusal passes the probe until another node accepts, so clients may have had it for long. */
+/* A refusal may have passed the probe as a warning, so clients may have had it for long. */
 static bool refuses_mail(const struct controller *c, int node)
 {
     for (int i = 0; i < c->group->rules.n_probes; i++) {

@@ -319,6 +319,26 @@ static bool has_started(const struct group_resource *r)
     return r->condition.reported == CONDITION_ROW_STARTED && r->history.start_ms == 0;
 }
 
+/* Returns a probe whose mail the node refuses, or did so before its present state, or -1. An outage
+ * does not end while that may yet count as a failure. */
+static int find_refusal(const struct group *g, int node)
+{
+    const struct group_node *n = &g->node[node];
+
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        const struct group_health *health = &n->health.probe[i];
+        bool is_undecided = health->last == GROUP_FAIL || health->seen_ms <= n->fsm.since_ms;
+        bool is_refusal = health->reply == GROUP_REPLY_REFUSED ||
+                          health->reply == GROUP_REPLY_NO_MAILBOX ||
+                          health->reply == GROUP_REPLY_LOCAL_ERROR;
+
+        if (service_is_client_probe(g, node, i) && is_refusal && is_undecided) {
+            return i;
+        }
+    }
+    return -1;
+}
+
 static void assess_node(const struct controller *c, int node, struct controller_service *service)
 {
     const struct group *g = c->group;
@@ -359,6 +379,13 @@ static void assess_node(const struct controller *c, int node, struct controller_
     /* The probes that showed an outage are reset when a silent server answers again. */
     if (c->availability.down && c->availability.server == node && is_unprobed(g, node)) {
         add_finding(service, SERVICE_IN_DOUBT, "On %s, the service has not answered yet", n->name);
+    }
+    int refusal = c->outage.last.is_open ? find_refusal(g, node) : -1;
+
+    if (refusal >= 0) {
+        add_finding(
+            service, SERVICE_IN_DOUBT, "On %s, the mail server %s", n->name,
+            n->health.probe[refusal].detail);
     }
     if (group_awaits_cure(g, node) && n->health.ok != GROUP_NO) {
         add_finding(

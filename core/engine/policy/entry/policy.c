@@ -231,7 +231,7 @@ static void run_prelude(lua_State *L)
 {
     static const char *const names[HOST_FUNCTIONS] = {
         [POLICY_PROBE] = "probe",
-        [POLICY_SEND_MAIL] = "send_mail",
+        [POLICY_REFUSAL] = "refusal",
         [POLICY_SESSIONS] = "sessions",
         [POLICY_STATUS] = "resource_status",
         [POLICY_FENCE] = "act",

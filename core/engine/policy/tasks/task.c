@@ -496,8 +496,27 @@ struct start { /* arguments and result of create_root_task */
     int item_ref, node; /* item_ref: Lua reference of the probe, action or step, or LUA_NOREF */
     int index;
     int64_t span_ms;
+    const struct policy_refusal *refusal; /* or nullptr */
     struct policy_task *task;
 };
+
+/* Pushes a Refusal of lua/runtime/refusals.lua, or nil. [-0, +1] MAY_THROW */
+static void push_refusal(lua_State *L, const struct policy_refusal *refusal)
+{
+    if (refusal == nullptr) {
+        lua_pushnil(L);
+        return;
+    }
+    lua_createtable(L, 0, 4);
+    lua_pushstring(L, group_reply_names[refusal->reply]);
+    lua_setfield(L, -2, "reply");
+    lua_pushinteger(L, refusal->code);
+    lua_setfield(L, -2, "code");
+    lua_pushstring(L, refusal->line);
+    lua_setfield(L, -2, "line");
+    lua_pushboolean(L, refusal->is_accepted_elsewhere);
+    lua_setfield(L, -2, "is_accepted_elsewhere");
+}
 
 /* Allocates a root task, and pushes its function and arguments. [-0, +0] MAY_THROW */
 static int create_root_task(lua_State *L)
@@ -506,6 +525,7 @@ static int create_root_task(lua_State *L)
     struct policy *policy = host_get_policy(L);
     struct policy_task *task = task_find_free_slot(L, policy, 4);
 
+    push_refusal(L, start->refusal);
     lua_rawgeti(task->co, LUA_REGISTRYINDEX, policy->function_ref[start->entry]);
     if (start->item_ref == LUA_NOREF) {
         lua_pushinteger(task->co, start->index + 1);
@@ -514,7 +534,7 @@ static int create_root_task(lua_State *L)
     } else {
         lua_rawgeti(task->co, LUA_REGISTRYINDEX, start->item_ref);
         lua_rawgeti(task->co, LUA_REGISTRYINDEX, policy->node_ref[start->node]);
-        lua_pushnil(task->co);
+        lua_xmove(L, task->co, 1);
     }
     task_claim_slot(policy, task);
     start->task = task;
@@ -526,7 +546,7 @@ static int entry_ref(const struct policy *policy, enum policy_entry entry, int i
 {
     switch (entry) {
     case POLICY_PROBE:
-    case POLICY_SEND_MAIL:
+    case POLICY_REFUSAL:
     case POLICY_SESSIONS:
         assert(index >= 0 && index < policy->table.rules.n_probes);
         return policy->probe_ref[index];
@@ -562,7 +582,7 @@ static int entry_account(enum policy_entry entry, int index)
 {
     switch (entry) {
     case POLICY_PROBE:
-    case POLICY_SEND_MAIL:
+    case POLICY_REFUSAL:
     case POLICY_SESSIONS:
         return HOST_PROBES + index;
     case POLICY_REMEDIATION:
@@ -595,11 +615,12 @@ static void begin_housekeeping(struct policy_task *task)
     memo_store_verdict(policy, &policy->report[task->node].housekeeping, &idle);
 }
 
-struct policy_task *policy_start_check(
-    struct policy *policy, enum policy_entry entry, int index, int node, int64_t deadline_ms,
-    struct server_turn *turn, policy_done_fn *done, void *arg, struct baton_error *error)
+static struct policy_task *start_root_task(
+    struct policy *policy, struct start start, int64_t deadline_ms, struct server_turn *turn,
+    policy_done_fn *done, void *arg, struct baton_error *error)
 {
-    struct start start = {.entry = entry, .node = node, .index = index};
+    enum policy_entry entry = start.entry;
+    int index = start.index, node = start.node;
     struct policy_task *task;
     int64_t now_ms = world_now_ms(policy->world);
 
@@ -642,6 +663,25 @@ struct policy_task *policy_start_check(
     }
     limits_collect_garbage(policy);
     return task;
+}
+
+struct policy_task *policy_start_check(
+    struct policy *policy, enum policy_entry entry, int index, int node, int64_t deadline_ms,
+    struct server_turn *turn, policy_done_fn *done, void *arg, struct baton_error *error)
+{
+    struct start start = {.entry = entry, .node = node, .index = index};
+
+    return start_root_task(policy, start, deadline_ms, turn, done, arg, error);
+}
+
+struct policy_task *policy_judge_refusal(
+    struct policy *policy, int probe, int node, int64_t deadline_ms,
+    const struct policy_refusal *refusal, policy_done_fn *done, void *arg)
+{
+    struct start start = {
+        .entry = POLICY_REFUSAL, .node = node, .index = probe, .refusal = refusal};
+
+    return start_root_task(policy, start, deadline_ms, nullptr, done, arg, nullptr);
 }
 
 struct policy_task *policy_start_task(
