@@ -41,7 +41,7 @@ wait_for get "http://$(lab_address server01):9100/" >/dev/null
 
 disk=(--device /dev/sdx --unit nginx)
 check "one server's word moves no unit" not new --dry-run "${disk[@]}"
-check "... and the error names it" has_said 'store.service has files open on the disk'
+check "... and the error names it" has_said 'seems to belong to the service (has files open on the disk)'
 check "on a terminal, the wizard proposes the users of the disk" accept_all "${disk[@]}"
 check "... in systemd's order" lab_on server03 grep -Pzq '(?s)store.service.*nginx.service.*indexer.service' /etc/baton/baton.xml
 check "... names the listener that stays behind" has_said 'also listen: metrics.service'

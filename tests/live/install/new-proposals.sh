@@ -92,7 +92,7 @@ lab_on server02 umount "$LAB_SHARE"
 lab_each lab_on systemd-run -q --unit=signer -p Type=forking python3 -c "import os, signal, socket as s
 u = s.create_server('/var/spool/postfix/private/signer.sock', family=s.AF_UNIX); os.fork() or signal.pause()"
 lab_each lab_on postconf -e 'smtpd_milters=inet:127.0.0.1:9000 unix:private/signer.sock'
-check "a hot pair gets its milter" plans '<require unit="backend.service"/>' "${mail[@]}"
+check "a hot pair gets its milter" plans '<require unit="backend.service" port="9000" listen="local"' "${mail[@]}"
 check "... also one in Postfix's chroot" has_said '<require unit="signer.service"/>'
 check "... and the plan names what stays behind" has_said 'also listen: greeter.service'
 lab_each lab_on sh -c 'postconf -X smtpd_milters; systemctl stop signer'
@@ -106,8 +106,8 @@ lab_each lab_on systemd-run -q --unit=store /opt/listen 127.0.0.1 6379
 check "... and is proposed if Baton knows its protocol" plans 'port="6379" listen="local"/>' --unit store
 lab_each lab_on systemctl stop store
 check "a companion can be declined" plans '/24"/> <unit name="postfix@-.service"' "${mail[@]}" --with none
-check "a unit on a configured TCP port is not preselected" plans '/24"/> <unit name="nginx.service" port="8123"/>' --unit nginx
-check "... but named" has_said 'backend.service listens on 9000'
+check "a unit on a configured TCP port belongs to the service" plans '/24"/> <unit name="backend.service" port="9000"' --unit nginx
+check "... and the table says why" has_said 'nginx.service uses it at 9000'
 check "a job is suggested by its timer" plans 'monthly.timer'
 check "... and only so" not has_said 'invoices.service'
 check "a job is refused" plans 'Guard its timer instead: --unit monthly.timer' --unit invoices
@@ -134,7 +134,7 @@ require "a user forges listeners" lab_on server01 sh -ec '
         echo $$ >"$group/greeter.service/cgroup.procs"
     done
     exec setpriv --reuid nobody /opt/pose "$0"'
-check "... which add no unit" not plans 'greeter.service listens on 9000' --unit nginx
+check "... which add no unit" not plans '<unit name="greeter.service"' --unit nginx
 lab_on server01 systemctl stop poser.scope
 
 # The name of this second backend is a part of the first one's.
@@ -147,8 +147,8 @@ ExecStart=python3 -c "import os, signal, socket as s; u = s.create_server('/run/
 END
 done
 lab_on server02 systemctl start end
-check "a backend on a Unix socket is proposed" plans 'server02 reports "end.service listens on /run/end.sock' --unit nginx
-check "... and needs --with, because only one server names it" plans '/24"/> <unit name="end.service"/>' --unit nginx --with end
+check "a backend on a Unix socket is proposed" plans 'end.service seems to belong to the service (nginx.service uses it at /run/end.sock' --unit nginx
+check "... and needs --with, because only one server has set it up" plans '/24"/> <unit name="end.service"/>' --unit nginx --with end
 lab_on server02 systemctl stop end
 
 lab_on server01 sh -c 'systemctl start nginx; touch /run/backend/broken'
@@ -158,7 +158,7 @@ lab_on server01 rm /run/backend/broken
 lab_on server02 rm -r /etc/nginx/second
 new --unit nginx --with backend --take-over --no-observe >/dev/null
 require "a web server is guarded" has_said 'nginx is ready for a failover'
-check "... with its backend and a page" has_said '<unit name="backend.service"/> <unit name="nginx.service" port="8123" page="/"/>'
+check "... with its backend and a page" has_said 'port="9000" listen="local" expect="HTTP/"/> <unit name="nginx.service" port="8123" page="/"/>'
 check "... the standby's backend is stopped" not lab_on server02 systemctl is-active backend
 lab_on server01 touch /run/backend/broken
 check "a 503 on every page is an alarm" wait_for eval 'lab_baton status | grep -w 503'

@@ -127,7 +127,7 @@ check "... the first stays where it is" serves server02 server01
 
 start_afresh
 as_root=("Which servers" "$one $two" "[root]" "" "$key2" y "sent to $one, $two): " "$password"
-    "[share]" "" "[redis-server.service]" "" "[6379]" "")
+    "[share]" "" "[none]" "" "[redis-server.service]" "" "table right" "")
 state >"$LAB_DIR/before"
 check "rejecting a host key aborts" talk 1 "${as_root[@]:0:5}" ""
 check "Ctrl-C" talk 130 "${as_root[@]}" "floating address" $'\003'
@@ -135,19 +135,20 @@ check "a user without sudo types one password" talk 1 "${as_root[@]:0:3}" bob "$
 check "... and reads what to do" grep -F "usermod -aG sudo bob" "$LAB_DIR/said"
 check "... none of these leaves anything" wait_for is_as_before
 OPTIONS="--address 10.77.1.100" check "as root, who corrects an option" talk 1 "${as_root[@]}" "in no network" "$two" \
-    "own address" "$LAB_FLOATING" "[none]" "" "power fence" "" "[redis-server]" cache "Send messages" "" "Go ahead" y
+    "own address" "$LAB_FLOATING" "power fence" "" "[redis-server]" cache "Send messages" "" "Go ahead" y "do without" ""
 check "... and reads that the data would stay behind without a share" grep -F "cache can't fail over" "$LAB_DIR/said"
 check "... server01 serves alone" serves server01 server02
 
 start_afresh
 on_both allow_root_login prohibit-password && lab_serve_on server02
 as_alice=("Which servers" "$one,$two" "[root]" alice "$key2" y "Password of alice" wrong "Password of alice" "$password"
-    "[share]" "" "[redis-server.service]" "" "[6379]" "" "[$LAB_FLOATING]" "" "[none]" ""
+    "[share]" "" "[none]" "" "[redis-server.service]" "" "table right" no
+    "[share]" "" "[none]" "" "[redis-server.service]" "" "other units" "" "[6379]" "" "table right" "" "[$LAB_FLOATING]" ""
     "power fence" "" "[redis-server]" "" "Send messages" "" "take over redis-server.service on server02? [")
 state >"$LAB_DIR/before"
 check "declining the takeover aborts" talk 1 "${as_alice[@]}" n
 check "... leaves nothing" wait_for is_as_before
-check "as a user with sudo" talk 1 "${as_alice[@]}" '?' '</group>' y
+check "as a user with sudo" talk 1 "${as_alice[@]}" '?' '</group>' y "do without" ""
 check "... who has no share either" grep -F "redis-server can't fail over" "$LAB_DIR/said"
 check "... both host keys were shown" has_text "$key1" "$LAB_DIR/said"
 check "... the service stays on server02" serves server02 server01

@@ -521,6 +521,9 @@ static const char *find_misuse(const struct args *args, bool adds_parts)
     if (args->units[0] == '\0' && (args->ports[0] != '\0' || args->page != NULL)) {
         return "--port and --page need --unit";
     }
+    if (args->units[0] == '\0' && args->optional != nullptr) {
+        return "--optional needs --unit";
+    }
     if (args->notify == NULL && args->mail_server != NULL) {
         return "--mail-server needs --notify";
     }

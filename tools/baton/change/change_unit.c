@@ -93,6 +93,9 @@ bool change_inspect_units(struct change *change, const char *units)
         !new_check_replication(wizard) || !find_owner(change)) {
         return false;
     }
+    if (wizard->args->optional != nullptr && !new_set_optional(wizard, wizard->args->optional)) {
+        return false;
+    }
     new_sum_up_units(wizard);
     if (!new_prompt_probes(wizard) || !new_settle_probes(wizard) ||
         !new_check_service_ports(wizard)) {

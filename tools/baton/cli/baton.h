@@ -45,7 +45,7 @@ struct args {
     const char *fence_password_file;
     char units[ARGS_LIST_SIZE], ports[ARGS_LIST_SIZE]; /* comma-separated; empty if not given */
     char fence[ARGS_LIST_SIZE];
-    const char *with, *page, *mail_policy, *recipient, *same_files;
+    const char *with, *optional, *page, *mail_policy, *recipient, *same_files;
     const char *shape, *device, *directory, *notify, *mail_server;
     const char *share_user, *share_password_file;
     int64_t ssh_port, winrm_port;

@@ -153,6 +153,8 @@ const struct option_row option_rows[] = {
      "directory, on a moving disk, or nowhere (proxy)"},
     {"new,add", "unit", LIST(units, "UNIT"), "systemd unit or Windows service; repeatable"},
     {"new", "with", TEXT(with, "UNIT,UNIT"), "other units to move, or none (default: detected)"},
+    {"new,add", "optional", TEXT(optional, "UNIT,UNIT"),
+     "which of those units may fail without a move, or none"},
     {"new,add", "port", LIST(ports, "N"), "TCP port to probe, or none; repeat for each unit"},
     {"new,add", "page", TEXT(page, "PATH|URL"), "the web page to probe, or none"},
     {"new", "same-files", TEXT(same_files, "PATH,…|none"), "files that must match on all servers"},

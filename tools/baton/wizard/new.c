@@ -61,7 +61,7 @@ static bool detect_active_server(struct wizard *wizard)
 
 /* ---- Printing and confirming the plan ---- */
 
-static void print_plan(const struct wizard *wizard)
+static void print_plan(struct wizard *wizard)
 {
     const struct new_server *server, *preferred = new_get_ranked_server(wizard, 0);
     bool stays_unobserved = wizard->args->no_observe && !wizard->on_windows;
@@ -163,7 +163,8 @@ static bool confirm_plan(struct wizard *wizard)
     if (used != NULL && !wizard->args->take_over) {
         snprintf(
             question, sizeof question, "Go ahead, and take over %s on %s?",
-            is_service_in_use(wizard, used) ? wizard->unit : get_exclusive_resource(wizard, used),
+            is_service_in_use(wizard, used) ? new_name_units(wizard)
+                                            : get_exclusive_resource(wizard, used),
             used->name);
         return new_confirm(wizard, question, "--take-over", print_details);
     }
@@ -440,7 +441,9 @@ static bool wait_until_healthy(struct wizard *wizard, const struct args *args, j
     for (int waited_ms = 0;
          client != NULL && !ready && !gone && !new_interrupted && waited_ms < SERVING_MS;
          waited_ms += POLL_MS) {
-        new_show_progress(wizard, "%d s", waited_ms / 1000);
+        new_show_progress(
+            wizard, "%d s: waiting for %s to pass its probes on all servers", waited_ms / 1000,
+            wizard->group);
         usleep(POLL_MS * 1000);
         json_decref(*status);
         *status = client_request_pages(
@@ -489,10 +492,17 @@ static bool observe_service(struct wizard *wizard, const struct args *args, json
 
 bool new_await_observation(struct wizard *wizard, const struct args *args, json_t **status)
 {
+    bool ok;
+
     fprintf(wizard->out, "Waiting until %s runs, and its standby is healthy.\n", wizard->group);
-    return wait_until_healthy(wizard, args, status) &&
-           (!new_needs_observation(wizard, get_group(*status)) ||
-            observe_service(wizard, args, status));
+    ok = wait_until_healthy(wizard, args, status) &&
+         (!new_needs_observation(wizard, get_group(*status)) ||
+          observe_service(wizard, args, status));
+    for (bool has_accepted = true; ok && has_accepted;) {
+        ok = new_settle_local_data(wizard, args, get_group(*status), &has_accepted) &&
+             (!has_accepted || wait_until_healthy(wizard, args, status));
+    }
+    return ok;
 }
 
 static bool finish_set_up(struct wizard *wizard, const struct args *args)
@@ -567,7 +577,8 @@ static bool start_group(struct wizard *wizard)
     return ok;
 }
 
-/* --yes starts no drill, because that would interrupt clients unasked. */
+/* --yes starts no drill, because that would interrupt clients unasked. Nor does the dialogue for a
+ * mail site, whose drill takes minutes and is better planned. */
 int new_offer_drill(struct wizard *wizard)
 {
     struct args args = new_make_daemon_args(wizard);
@@ -589,7 +600,7 @@ int new_offer_drill(struct wizard *wizard)
             "standby and back. Clients are interrupted three times, briefly.\n",
             wizard->group);
     }
-    if (args.yes || !new_can_prompt(wizard) ||
+    if (args.yes || wizard->is_mail_site || !new_can_prompt(wizard) ||
         !new_prompt_yes_no(
             wizard, args.test_fence ? "Run the fence drill now?" : "Run the drill now?", "")) {
         return BATON_DONE;

@@ -4,6 +4,7 @@
  *   new_wizard.c     setup, errors and requests to batond; also for change.h
  *   new_existing.c   compares the options with a group that exists already
  *   new_observe.c    has batond observe the service's files, and judges the result
+ *   new_local_data.c asks whether the service can do without the data that stays on its server
  *   new_trial.c      tries a new element in a temporary configuration
  *   connect/         logs in to the servers, and gives Baton an account and a key there
  *   inspect/         finds out what the servers have and run, and validates what they report
@@ -27,7 +28,7 @@
 #define NEW_UNTOUCHED   "Nothing was changed."
 #define NEW_OWN_ACCOUNT "baton-login" /* keys.sh creates and deletes it. */
 #define NEW_WORD_SIZE   256
-#define NEW_UNITS_MAX   8
+#define NEW_UNITS_MAX   16
 #define NEW_MAIL_POLICY "postfix-floating-ip"
 #define NEW_NLB_POLICY  "smartermail-nlb"
 #define NEW_OUTPUT_SIZE 65536
@@ -56,6 +57,10 @@ struct new_unit {
     char address[INET6_ADDRSTRLEN];           /* where the first instance listens */
     const char *listen; /* that attribute; NULL: the unit is probed at the server's address */
     struct new_server *page_tester; /* requests the page; NULL: this machine does */
+    char reason[2 * NEW_WORD_SIZE]; /* why it belongs to the service; empty if it was named */
+    bool uses[NEW_UNITS_MAX];       /* the units that it connects to, also through others */
+    int used_port;                  /* to which another unit connects, or 0 */
+    bool is_optional, writes_storage;
     bool is_port_chosen, speaks_http, can_test_page, page_redirects;
 };
 
@@ -123,6 +128,9 @@ struct wizard {
     int prefix;
     struct new_unit units[NEW_UNITS_MAX]; /* The `n_named` named units, then their companions. */
     int n_units, n_named;
+    bool takes_proposals; /* A table follows, so the questions with `is_in_table` are not asked. */
+    int n_taken;          /* how many proposals were taken that way */
+    bool is_mail_site;    /* The servers show Postfix and Dovecot, and a share in use. */
     struct new_unit *asked;                   /* The unit that the current question is about. */
     char unit[NEW_UNITS_MAX * NEW_WORD_SIZE]; /* The names of all units, separated by commas. */
     bool has_mail_policy;                     /* With a hot standby, the shape is NEW_PROXY. */
@@ -162,10 +170,19 @@ extern volatile sig_atomic_t new_interrupted;
 
 /* Prints the preflight checks that did not pass, and returns how many of them prevent the setup. */
 int new_report_checks(struct wizard *wizard, const json_t *checks);
-/* Waits until the group is healthy, and has batond observe it if needed. Replaces `*status`. */
+/* Waits until the group is healthy, has batond observe it if needed, and asks about its local data.
+ * Replaces `*status`. */
 bool new_await_observation(struct wizard *wizard, const struct args *args, json_t **status);
 /* Names the drill, with a power fence that of the fence, and offers it. Returns the exit code. */
 int new_offer_drill(struct wizard *wizard);
+
+/* ---- new_local_data.c ---- */
+
+/* Takes the group's status. Asks about each place of local data that it names, and lists those that
+ * the service can do without in the setting `accepted`. Sets `has_accepted` if batond has reloaded.
+ */
+bool new_settle_local_data(
+    struct wizard *wizard, const struct args *args, const json_t *group, bool *has_accepted);
 
 /* ---- new_trial.c ---- */
 
@@ -248,6 +265,7 @@ struct question {
     const char *suggestion; /* The default if only Enter is pressed, or NULL. */
     const char *fallback;   /* The default with --yes or without a terminal; NULL: none. */
     bool (*set)(struct wizard *wizard, const char *answer);
+    bool is_in_table; /* The suggestion is what the servers show, and the table has the answer. */
 };
 
 /* Call it when an option's value has failed. Returns true, and prints that error, if a person can
@@ -263,6 +281,8 @@ bool new_settle_dispute(
 bool new_require_option(struct wizard *wizard, const char *question, const char *flag);
 bool new_is_valid_name(const char *text, const char *allowed, size_t size);
 bool new_can_prompt(const struct wizard *wizard);
+/* Asks a yes/no question that has a proposal. Fails if the input ends. */
+bool new_propose(struct wizard *wizard, const char *question, bool proposal, bool *answer);
 /* Asks a yes/no question. Without a terminal, fails with an error that suggests option `flag`. */
 bool new_prompt_yes_no(struct wizard *wizard, const char *question, const char *flag);
 /* Like that, but the answer "?" calls `explain`, and repeats the question. */
@@ -278,17 +298,19 @@ char *new_prompt_hidden(struct wizard *wizard, const char *prompt);
 
 /* Inspects a list of units on all servers, and makes them the named units of the service. */
 bool new_set_units(struct wizard *wizard, const char *answer);
-/* Proposes the running units that the named ones are seen to work with. */
-bool new_prompt_companions(struct wizard *wizard);
+/* Likewise, but they follow the named ones. The list may be NEW_NONE. */
+bool new_set_companions(struct wizard *wizard, const char *answer);
+/* Returns the service's unit that has this name, also without ".service", or includes it; or NULL.
+ */
+struct new_unit *new_find_unit(struct wizard *wizard, const char *name);
+/* Returns the name of the configured group that manages the unit on any of the servers, or NULL. */
+const char *new_find_any_group(const struct wizard *wizard, const char *unit);
 /* Prints the line of the plan that names the listening units outside any group. */
-void new_print_other_listeners(const struct wizard *wizard);
+void new_print_other_listeners(struct wizard *wizard);
 bool new_prompt_mail_policy(struct wizard *wizard);
 /* Sets each server's `runs`, `runs_all`, `n_running`, `enabled` and `boot_units` for the whole
  * service. The shape must be final. */
 void new_sum_up_units(struct wizard *wizard);
-/* Returns a unit in start order, from 0: the companions come first, unless After= says otherwise.
- */
-const struct new_unit *new_get_ordered_unit(const struct wizard *wizard, int rank);
 /* Returns the name of the configured group that manages the unit on the server, or NULL. */
 const char *new_find_unit_group(
     const struct wizard *wizard, const struct new_server *server, const char *unit);
@@ -298,6 +320,30 @@ int new_get_mail_port(const char *unit);
 int new_choose_mail_port(const struct wizard *wizard, const struct new_unit *unit);
 bool new_is_sshd(const char *unit);
 bool new_is_in_mail_policy(const struct wizard *wizard, const struct new_unit *unit);
+
+/* ---- inspect/new_site.c ---- */
+
+/* Returns a new object with the units that belong to the service besides the named ones, or NULL.
+ * Each has a "reason", and may be "optional". "confirmed" says that all servers have set it up. */
+json_t *new_find_site(struct wizard *wizard);
+/* Sets `uses`, `used_port` and `writes_storage` of the units. Follows new_find_site. */
+void new_link_units(struct wizard *wizard);
+/* Sets `share` to the only directory that all servers mount and an unguarded service uses, or to
+ * "". */
+bool new_find_used_share(struct wizard *wizard, char share[NEW_WORD_SIZE]);
+
+/* ---- ask/new_members.c ---- */
+
+/* Proposes the other units of the service, and which of them are optional. */
+bool new_prompt_companions(struct wizard *wizard);
+/* Makes the listed units optional, and no others. The list may be NEW_NONE. */
+bool new_set_optional(struct wizard *wizard, const char *answer);
+/* Returns a unit in start order, from 0. */
+const struct new_unit *new_get_ordered_unit(const struct wizard *wizard, int rank);
+/* Returns the names of the units for a sentence, or a phrase if they are many. */
+const char *new_name_units(const struct wizard *wizard);
+/* Prints the units and the storage. */
+void new_print_table(const struct wizard *wizard);
 
 /* ---- ask/new_probes.c ---- */
 

@@ -33,7 +33,7 @@ void new_print_observation_plan(const struct wizard *wizard, const struct new_se
         fprintf(
             wizard->out,
             "  - RESTART %s once on %s, to observe which files it uses (or: --no-observe)\n",
-            wizard->unit, active->name);
+            new_name_units(wizard), active->name);
     } else {
         fprintf(wizard->out, "  - observe which files the service uses\n");
     }

@@ -84,7 +84,7 @@ void new_wizard_fini(struct wizard *wizard)
 
 static bool shows_progress(const struct wizard *wizard)
 {
-    return wizard->out == stdout && ansi_is_enabled();
+    return wizard->out == stdout && stdout_is_tty();
 }
 
 void new_show_progress(const struct wizard *wizard, const char *format, ...)
@@ -95,16 +95,25 @@ void new_show_progress(const struct wizard *wizard, const char *format, ...)
         return;
     }
     TEXT_FORMAT_ARGUMENTS(text, sizeof text, format);
-    printf("\r\033[K%s▸%s %s", ansi_status_colour("running"), ansi_reset(), text);
+    if (ansi_is_enabled()) {
+        printf("\r\033[K%s▸%s %s", ansi_status_colour("running"), ansi_reset(), text);
+    } else {
+        printf("\r%-*s", PROGRESS_SIZE, text);
+    }
     fflush(stdout);
 }
 
 void new_end_progress(const struct wizard *wizard)
 {
-    if (shows_progress(wizard)) {
-        printf("\r\033[K");
-        fflush(stdout);
+    if (!shows_progress(wizard)) {
+        return;
     }
+    if (ansi_is_enabled()) {
+        printf("\r\033[K");
+    } else {
+        printf("\r%*s\r", PROGRESS_SIZE, "");
+    }
+    fflush(stdout);
 }
 
 int new_report_failure(const struct wizard *wizard, const char *left)
@@ -137,6 +146,18 @@ struct args new_make_daemon_args(const struct wizard *wizard)
     return args;
 }
 
+static void show_step(const struct wizard *wizard, const json_t *line)
+{
+    char name[PROGRESS_SIZE];
+
+    if (text_equals(json_text_at(line, "event"), "step")) {
+        new_show_progress(
+            wizard, "waiting for batond: %s", format_step_name(line, name, sizeof name));
+    } else if (text_equals(json_text_at(line, "event"), "waiting")) {
+        new_show_progress(wizard, "%s", json_text_at(line, "text"));
+    }
+}
+
 /* A signal does not end the wait, because the caller must know the result in order to undo it. */
 bool new_request(struct wizard *wizard, const struct args *args, json_t *request, const char *what)
 {
@@ -155,6 +176,7 @@ bool new_request(struct wizard *wizard, const struct args *args, json_t *request
            client_now_ms() - heard_ms < REQUEST_MS) {
         json_decref(answer);
         answer = client_receive(client, REQUEST_MS, &gone);
+        show_step(wizard, answer);
         heard_ms = answer != NULL ? client_now_ms() : heard_ms;
     }
     new_end_progress(wizard);

@@ -55,7 +55,9 @@ void new_print_dependence(const struct wizard *wizard)
         fprintf(
             out, "  - its address AFTER A REBOOT: no server adds %s by itself\n", wizard->floating);
     } else {
-        fprintf(out, "  - its START AFTER A REBOOT: no server starts %s by itself\n", wizard->unit);
+        fprintf(
+            out, "  - its START AFTER A REBOOT: no server starts %s by itself\n",
+            new_name_units(wizard));
     }
     if (wizard->has_fence && wizard->shape != NEW_PROXY) {
         fprintf(out, "  - keeping the active server from fencing itself while the share is down\n");

@@ -120,9 +120,12 @@ static bool request_there(
 static bool request_url(struct wizard *wizard, const struct new_unit *unit, struct visit *visit)
 {
     char why[CURL_ERROR_SIZE] = "";
-    bool ok = unit->page_tester != NULL ? request_there(wizard, unit, visit, why)
-                                        : request_here(unit, visit, why);
+    bool ok;
 
+    new_show_progress(wizard, "request %s", visit->url);
+    ok = unit->page_tester != NULL ? request_there(wizard, unit, visit, why)
+                                   : request_here(unit, visit, why);
+    new_end_progress(wizard);
     return ok || new_fail(
                      wizard, BATON_REFUSED, "the page %s fails on %s: %s. Choose one that works",
                      visit->url, unit->address, why);
@@ -315,7 +318,8 @@ bool new_prompt_page(struct wizard *wizard)
         wizard->args->page,
         proposal,
         proposal,
-        set_page};
+        set_page,
+        true};
     struct new_unit *unit = find_web_unit(wizard);
     bool has_site = unit->speaks_http && !new_is_on_loopback(wizard, unit);
 

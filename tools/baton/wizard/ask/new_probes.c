@@ -13,6 +13,7 @@
 #include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -107,7 +108,7 @@ static bool is_port_usable(const struct wizard *wizard, const struct new_unit *u
 }
 
 /* Returns the best port that Baton can reach, else the best of the others, else 0. On the loopback,
- * a port whose protocol Baton does not speak may be for control. */
+ * a port whose protocol Baton does not speak may be for control, unless another unit uses it. */
 static int propose_port(const struct wizard *wizard, const struct new_unit *unit, const char *kind)
 {
     bool is_loopback = strcmp(kind, "loopback") == 0;
@@ -121,6 +122,9 @@ static int propose_port(const struct wizard *wizard, const struct new_unit *unit
     {
         int port = parse_port(text), rank = rank_port(port);
 
+        if (port == unit->used_port) {
+            rank = MIN(rank, RANK_UNKNOWN - 1);
+        }
         if ((best != 0 && rank >= best_rank) || (is_loopback && rank == RANK_UNKNOWN)) {
             continue;
         }
@@ -170,7 +174,7 @@ static bool assign_port(struct wizard *wizard, const char *port)
 static bool prompt_port(struct wizard *wizard, struct new_unit *unit)
 {
     char text[2 * NEW_WORD_SIZE] = "Which TCP port shall Baton probe?", proposal[16] = NEW_NONE;
-    struct question question = {text, "--port", NULL, proposal, proposal, set_port};
+    struct question question = {text, "--port", NULL, proposal, proposal, set_port, true};
     const char *kind = new_find_instance(wizard, unit) != NULL ? "listens" : "configured";
     int port;
 

@@ -73,6 +73,25 @@ bool new_confirm(
            new_fail(wizard, BATON_REFUSED, "the answer was no");
 }
 
+bool new_propose(struct wizard *wizard, const char *question, bool proposal, bool *answer)
+{
+    char line[NEW_WORD_SIZE];
+
+    for (;;) {
+        fprintf(wizard->out, "%s (yes or no)? [%s] ", question, proposal ? "yes" : "no");
+        if (!read_answer(wizard, line, sizeof line)) {
+            return false;
+        }
+        bool is_yes = strcasecmp(line, "y") == 0 || strcasecmp(line, "yes") == 0;
+        bool is_no = strcasecmp(line, "n") == 0 || strcasecmp(line, "no") == 0;
+
+        if (is_yes || is_no || line[0] == '\0') {
+            *answer = is_yes || (proposal && !is_no);
+            return true;
+        }
+    }
+}
+
 bool new_prompt_yes_no(struct wizard *wizard, const char *question, const char *flag)
 {
     return new_confirm(wizard, question, flag, NULL);
@@ -142,6 +161,13 @@ bool new_get_answer(struct wizard *wizard, const struct question *question)
     if (!new_can_prompt(wizard)) {
         return new_require_option(wizard, question->text, question->flag);
     }
+    if (question->is_in_table && wizard->takes_proposals && suggestion != nullptr) {
+        wizard->n_taken++;
+        if (question->set(wizard, suggestion)) {
+            return true;
+        }
+        fprintf(wizard->out, "%s\n", wizard->error.text);
+    }
     for (;;) {
         char *answer;
         size_t len;
@@ -175,6 +201,7 @@ bool new_settle_dispute(
     char advice[NEW_WORD_SIZE];
 
     open.fallback = NULL;
+    open.is_in_table = false;
     if (question->given == NULL) {
         snprintf(advice, sizeof advice, "Answer with %s", question->flag);
         if (!new_can_prompt(wizard)) {

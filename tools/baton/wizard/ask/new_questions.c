@@ -46,8 +46,9 @@ static const char *get_implied_shape(const struct args *args)
     return args->share != NULL ? "share" : NULL;
 }
 
-/* Asks if the service has its data on a share or a disk, or is a proxy, unless an option says. */
-static bool prompt_shape(struct wizard *wizard)
+/* Asks if the service has its data on a share or a disk, or is a proxy, unless an option says
+ * it, or a share is seen in use. */
+static bool prompt_shape(struct wizard *wizard, const char *used_share)
 {
     const struct args *args = wizard->args;
     const char *implied = get_implied_shape(args);
@@ -64,7 +65,11 @@ static bool prompt_shape(struct wizard *wizard)
                (wizard->shape == NEW_SHARE ||
                 new_fail(wizard, BATON_INVALID, "on Windows, only --shape share is supported"));
     }
-    if (shape.given == NULL && !args->yes && new_can_prompt(wizard)) {
+    shape.is_in_table = used_share[0] != '\0' && args->units[0] == '\0';
+
+    bool is_seen = shape.is_in_table && wizard->takes_proposals;
+
+    if (shape.given == NULL && !is_seen && !args->yes && new_can_prompt(wizard)) {
         fprintf(
             wizard->out, "Baton supports these shapes of service:\n"
                          "  share  a service whose data are in a directory that all servers mount\n"
@@ -121,7 +126,7 @@ static bool find_candidate_units(struct wizard *wizard)
     return ok;
 }
 
-static bool prompt_service(struct wizard *wizard)
+static bool prompt_service(struct wizard *wizard, const char *used_share)
 {
     struct question unit = {"Which service?", "--unit", .set = new_set_units};
 
@@ -136,6 +141,10 @@ static bool prompt_service(struct wizard *wizard)
             unit.suggestion = NULL;
         }
         unit.fallback = new_get_fact(wizard, "smartermail", NEW_AGREED);
+        wizard->is_mail_site = unit.is_in_table =
+            unit.suggestion != nullptr && strstr(unit.suggestion, "postfix") == unit.suggestion &&
+            new_rate_fact(wizard, nullptr, "likely", "dovecot.service") != NEW_UNREPORTED &&
+            used_share[0] != '\0';
     }
     return new_get_answer(wizard, &unit) && new_review_smartermail(wizard) &&
            new_prompt_companions(wizard);
@@ -216,7 +225,7 @@ static bool prompt_windows_share(struct wizard *wizard)
         wizard->args->share_user,
         wizard->user,
         wizard->user,
-        set_share_login};
+        .set = set_share_login};
     bool is_disputed, ok;
 
     share.suggestion = print_suggestions(
@@ -238,7 +247,7 @@ static bool prompt_windows_share(struct wizard *wizard)
     return new_get_answer(wizard, &user) && get_share_password(wizard);
 }
 
-static bool prompt_share_path(struct wizard *wizard)
+static bool prompt_share_path(struct wizard *wizard, const char *used_share)
 {
     struct question share = {
         "Which shared directory holds the service's data?",
@@ -246,16 +255,18 @@ static bool prompt_share_path(struct wizard *wizard)
         wizard->args->share,
         NULL,
         NEW_NONE,
-        set_share_path};
+        .set = set_share_path};
 
-    if (share.given == NULL) {
+    if (share.given == nullptr && used_share[0] != '\0') {
+        share.suggestion = used_share;
+        share.is_in_table = wizard->args->units[0] == '\0';
+    } else if (share.given == NULL) {
         share.suggestion = print_suggestions(wizard, "mount", NEW_AGREED, "Mounted on all servers");
         share.suggestion = share.suggestion != NULL ? share.suggestion : NEW_NONE;
     }
     return new_get_answer(wizard, &share);
 }
 
-/* Precedes the questions about the units, because those that use the disk belong to the service. */
 static bool prompt_device(struct wizard *wizard)
 {
     struct question device = {
@@ -327,27 +338,63 @@ static bool prompt_address(struct wizard *wizard)
     return new_get_answer(wizard, &address);
 }
 
-/* Asks for floating address, probe port and storage. On Windows the address comes first, because
- * the port is not needed for SmarterMail. */
-static bool prompt_resources(struct wizard *wizard)
+/* On Windows the address comes first, because the port is not needed for SmarterMail. */
+static bool prompt_windows_service(struct wizard *wizard)
 {
-    bool has_share = wizard->shape == NEW_SHARE; /* A hot standby changes the shape. */
-
-    if (!new_prompt_mail_policy(wizard) || !new_check_replication(wizard)) {
+    if (!prompt_shape(wizard, "") || !prompt_service(wizard, "") ||
+        !new_prompt_mail_policy(wizard)) {
         return false;
     }
     new_sum_up_units(wizard);
-    if (wizard->on_windows) {
-        return prompt_address(wizard) && new_prompt_nlb(wizard) &&
-               (new_is_smartermail(wizard) ||
-                (new_prompt_probes(wizard) && new_settle_probes(wizard))) &&
-               prompt_windows_share(wizard);
+    return prompt_address(wizard) && new_prompt_nlb(wizard) &&
+           (new_is_smartermail(wizard) ||
+            (new_prompt_probes(wizard) && new_settle_probes(wizard))) &&
+           prompt_windows_share(wizard);
+}
+
+/* Gets all that the table shows. The storage comes first, because the units that use it belong to
+ * the service. */
+static bool prompt_table(struct wizard *wizard, const char *used_share)
+{
+    wizard->share[0] = wizard->device[0] = '\0';
+    wizard->has_mail_policy = false;
+    for (int i = 0; i < wizard->n_servers; i++) {
+        wizard->server[i].has_disk = false;
     }
+    if (!prompt_shape(wizard, used_share) ||
+        (wizard->shape == NEW_DISK && !prompt_device(wizard)) ||
+        (wizard->shape == NEW_SHARE && !prompt_share_path(wizard, used_share)) ||
+        !prompt_service(wizard, used_share) || !new_prompt_mail_policy(wizard) ||
+        !new_check_replication(wizard)) {
+        return false;
+    }
+    new_sum_up_units(wizard);
+    return new_prompt_probes(wizard);
+}
+
+/* A person first gets the proposals as a table, and the single questions only if it is wrong. */
+static bool prompt_linux_service(struct wizard *wizard)
+{
+    char used_share[NEW_WORD_SIZE] = "";
+
     if (wizard->args->nlb != NULL) {
         return new_fail(wizard, BATON_INVALID, "--nlb is only for Windows servers");
     }
-    return new_prompt_probes(wizard) && prompt_address(wizard) && new_settle_probes(wizard) &&
-           (!has_share || prompt_share_path(wizard)) &&
+    wizard->takes_proposals = !wizard->args->yes && new_can_prompt(wizard);
+    if (wizard->takes_proposals && !new_find_used_share(wizard, used_share)) {
+        return false;
+    }
+    for (bool is_right = false; !is_right; wizard->takes_proposals = false) {
+        if (!prompt_table(wizard, used_share)) {
+            return false;
+        }
+        new_print_table(wizard);
+        is_right = wizard->n_taken == 0;
+        if (!is_right && !new_propose(wizard, "Is this table right", true, &is_right)) {
+            return false;
+        }
+    }
+    return prompt_address(wizard) && new_settle_probes(wizard) &&
            (wizard->shape != NEW_DISK || prompt_mount_point(wizard));
 }
 
@@ -355,12 +402,16 @@ bool new_prompt_all(struct wizard *wizard)
 {
     char name[sizeof wizard->group] = "mail";
     struct question group = {
-        "Name of the group?", "GROUP", args_group_name(wizard->args), name, name, set_group_name};
+        "Name of the group?", "GROUP", args_group_name(wizard->args), name, name,
+        .set = set_group_name};
 
-    if (!new_prompt_servers(wizard) || !prompt_shape(wizard) ||
-        (wizard->shape == NEW_DISK && !prompt_device(wizard)) || !prompt_service(wizard) ||
-        !prompt_resources(wizard)) {
+    if (!new_prompt_servers(wizard) ||
+        !(wizard->on_windows ? prompt_windows_service(wizard) : prompt_linux_service(wizard))) {
         return false;
+    }
+    if (group.given == nullptr && wizard->is_mail_site && wizard->has_mail_policy &&
+        (wizard->existing == nullptr || config_find_group(wizard->existing, name) == nullptr)) {
+        group.given = name;
     }
     if (!new_is_smartermail(wizard) && !wizard->has_mail_policy) {
         snprintf(

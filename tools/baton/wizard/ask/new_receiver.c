@@ -48,13 +48,12 @@ static bool set_mail_server(struct wizard *wizard, const char *answer)
 
 bool new_complete_receiver(struct wizard *wizard)
 {
-    struct question server = {
-        "Through which mail server?",
-        "--mail-server",
-        wizard->args->mail_server,
-        "localhost",
-        "localhost",
-        set_mail_server};
+    struct question server = {"Through which mail server?",
+                              "--mail-server",
+                              wizard->args->mail_server,
+                              "localhost",
+                              "localhost",
+                              .set = set_mail_server};
 
     if (new_has_webhook(wizard)) { /* The URL is a password, and the configuration is not secret. */
         wizard->webhook_secret = new_plan_secret(wizard, "webhook", "-url", wizard->notify);
@@ -71,7 +70,7 @@ bool new_prompt_receiver(struct wizard *wizard)
         wizard->args->notify,
         NEW_NONE,
         NEW_NONE,
-        new_set_receiver};
+        .set = new_set_receiver};
 
     if (wizard->existing != NULL && wizard->existing->n_receivers > 0) {
         if (receiver.given != NULL) {

@@ -51,7 +51,7 @@ bool new_choose_recipient(struct wizard *wizard)
         given != NULL ? given : find_mailbox(wizard),
         NEW_NONE,
         NEW_NONE,
-        set_recipient};
+        .set = set_recipient};
 
     if (!wizard->has_mail_policy && !new_is_smartermail(wizard)) {
         return given == NULL ||

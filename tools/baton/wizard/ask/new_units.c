@@ -81,6 +81,16 @@ const char *new_find_unit_group(
     return NULL;
 }
 
+const char *new_find_any_group(const struct wizard *wizard, const char *unit)
+{
+    const char *group = nullptr;
+
+    for (int i = 0; group == nullptr && i < wizard->n_servers; i++) {
+        group = new_find_unit_group(wizard, &wizard->server[i], unit);
+    }
+    return group;
+}
+
 /* Fails if another group manages the unit on this server, since it could then run twice. */
 static bool check_unmanaged(
     struct wizard *wizard, const struct new_server *server, const char *unit)
@@ -216,18 +226,18 @@ static bool choose_instance(struct wizard *wizard, struct new_unit *unit)
     return true;
 }
 
-/* Returns true if the service has this unit already, or one that includes it. */
-static bool has_unit(const struct wizard *wizard, const char *name)
+struct new_unit *new_find_unit(struct wizard *wizard, const char *name)
 {
-    for (int i = 0; i < wizard->n_units; i++) {
-        const char *other = wizard->units[i].name;
+    char service[2 * NEW_WORD_SIZE];
 
-        if (strcmp(other, name) == 0 ||
-            new_rate_fact(wizard, other, "includes", name) == NEW_AGREED) {
-            return true;
+    snprintf(service, sizeof service, "%s.service", name);
+    for (struct new_unit *unit = wizard->units; unit < wizard->units + wizard->n_units; unit++) {
+        if (text_equals(unit->name, name) || text_equals(unit->name, service) ||
+            new_rate_fact(wizard, unit->name, "includes", name) == NEW_AGREED) {
+            return unit;
         }
     }
-    return false;
+    return nullptr;
 }
 
 static bool add_unit(struct wizard *wizard, const char *name)
@@ -254,13 +264,13 @@ static bool add_unit(struct wizard *wizard, const char *name)
             wizard, BATON_REFUSED,
             "Baton logs in through %s, so it must run on all servers: --shape proxy", unit.name);
     }
-    if (!has_unit(wizard, unit.name)) {
+    if (new_find_unit(wizard, unit.name) == nullptr) {
         wizard->units[wizard->n_units++] = unit;
     }
     return true;
 }
 
-/* Sets `wizard->unit`, and on Linux asks the servers for the units' ports and companions. */
+/* Sets `wizard->unit`, and on Linux asks the servers for the units' ports. */
 static bool inspect_service(struct wizard *wizard)
 {
     bool ok = true;
@@ -271,8 +281,7 @@ static bool inspect_service(struct wizard *wizard)
     }
     for (int i = 0; ok && !wizard->on_windows && i < wizard->n_servers; i++) {
         ok = new_inspect_server(
-            wizard, &wizard->server[i], "find the ports", "print_service_facts", wizard->unit,
-            wizard->device);
+            wizard, &wizard->server[i], "find the ports", "print_service_facts", wizard->unit, "");
     }
     return ok;
 }
@@ -311,129 +320,18 @@ bool new_set_units(struct wizard *wizard, const char *answer)
     return true;
 }
 
-/* Returns true if systemd starts the unit after one that is not placed yet. The named units keep
- * the order in which they were given. */
-static bool must_wait(const struct wizard *wizard, int index, const bool is_placed[])
+bool new_set_companions(struct wizard *wizard, const char *answer)
 {
-    const char *name = wizard->units[index].name;
+    bool had_companions = wizard->n_units > wizard->n_named;
 
-    for (int i = 0; i < wizard->n_units; i++) {
-        bool are_named = index < wizard->n_named && i < wizard->n_named;
-        bool follows =
-            are_named ? i < index
-                      : new_rate_fact(wizard, name, "after", wizard->units[i].name) == NEW_AGREED;
-
-        if (follows && !is_placed[i]) {
-            return true;
-        }
-    }
-    return false;
-}
-
-const struct new_unit *new_get_ordered_unit(const struct wizard *wizard, int rank)
-{
-    bool is_placed[NEW_UNITS_MAX] = {false};
-    int next = 0;
-
-    for (int n_placed = 0; n_placed <= rank; n_placed++) {
-        for (int i = 0; i < wizard->n_units; i++) {
-            int index = (wizard->n_named + i) % wizard->n_units;
-
-            if (!is_placed[index]) {
-                next = index; /* If all wait for each other, the last one is placed. */
-                if (!must_wait(wizard, index, is_placed)) {
-                    break;
-                }
-            }
-        }
-        is_placed[next] = true;
-    }
-    return &wizard->units[next];
-}
-
-/* ---- Companions ---- */
-
-static bool set_companions(struct wizard *wizard, const char *answer)
-{
     wizard->n_units = wizard->n_named;
-    return strcmp(answer, NEW_NONE) == 0 || add_units(wizard, answer);
+    if (text_equals(answer, NEW_NONE)) {
+        return !had_companions || inspect_service(wizard);
+    }
+    return add_units(wizard, answer);
 }
 
-static bool is_in_no_group(const struct wizard *wizard, const char *name)
-{
-    for (int i = 0; i < wizard->n_servers; i++) {
-        if (new_find_unit_group(wizard, &wizard->server[i], name) != NULL) {
-            return false;
-        }
-    }
-    return !has_unit(wizard, name);
-}
-
-/* The units of a proxy are started on all servers, which is safe only if they run there already. */
-static bool may_propose(const struct wizard *wizard, const char *kind, const char *name)
-{
-    bool is_safe = wizard->shape != NEW_PROXY || new_is_on_all(wizard, kind, name, ' ');
-
-    return is_safe && is_in_no_group(wizard, name);
-}
-
-/* Prints why the units of this kind of fact may belong to the service, and appends them to `list`.
- * Skips the keys of `printed`, and adds to them. Returns true if all servers run those units. */
-static bool print_related_units(
-    const struct wizard *wizard, const char *kind, json_t *printed, char *list, size_t size)
-{
-    char name[NEW_WORD_SIZE];
-    bool are_confirmed = true;
-    const char *fact;
-
-    for (int i = 0; i < wizard->n_servers; i++) {
-        const struct new_server *server = &wizard->server[i];
-
-        for (size_t j = 0; (fact = new_get_property(server, kind, j)) != NULL; j++) {
-            snprintf(name, sizeof name, "%.*s", (int)strcspn(fact, " "), fact);
-            if (json_object_get(printed, name) == NULL && may_propose(wizard, kind, name)) {
-                json_object_set_new(printed, name, json_true());
-                names_append(list, size, name);
-                fprintf(wizard->out, "On %s, %s.\n", server->name, fact);
-                are_confirmed &= new_is_on_all(wizard, kind, name, ' ');
-            }
-        }
-    }
-    return are_confirmed;
-}
-
-bool new_prompt_companions(struct wizard *wizard)
-{
-    char proposed[sizeof wizard->unit] = "", companions[sizeof wizard->unit];
-    struct question question = {
-        "Which other units belong to the service (or none)?",
-        "--with",
-        wizard->args->with,
-        proposed,
-        proposed,
-        set_companions};
-    json_t *printed = json_object();
-    bool are_confirmed =
-        print_related_units(wizard, "companion", printed, proposed, sizeof proposed);
-
-    text_copy(companions, sizeof companions, proposed[0] != '\0' ? proposed : NEW_NONE);
-    print_related_units(wizard, "neighbour", printed, proposed, sizeof proposed);
-    json_decref(printed);
-    if (question.given == NULL && proposed[0] == '\0') {
-        return true;
-    }
-    /* A unit that moves is stopped on the standbys. For a neighbour, a person decides that. */
-    if (wizard->shape != NEW_PROXY) {
-        question.fallback = companions;
-    }
-    if (!are_confirmed) {
-        return new_settle_dispute(
-            wizard, &question, NULL, "companion", "the other units of the service");
-    }
-    return new_get_answer(wizard, &question);
-}
-
-void new_print_other_listeners(const struct wizard *wizard)
+void new_print_other_listeners(struct wizard *wizard)
 {
     json_t *units = new_list_facts(wizard, NULL, "listener", NEW_REPORTED), *unused;
     char list[sizeof wizard->unit] = "";
@@ -441,7 +339,7 @@ void new_print_other_listeners(const struct wizard *wizard)
 
     json_object_foreach(units, name, unused)
     {
-        if (is_in_no_group(wizard, name)) {
+        if (new_find_any_group(wizard, name) == nullptr && new_find_unit(wizard, name) == nullptr) {
             names_append(list, sizeof list, name);
         }
     }
@@ -515,7 +413,7 @@ static const char *propose_standby(const struct wizard *wizard)
         const struct new_unit *unit = &wizard->units[i];
 
         if (new_get_mail_port(unit->name) == 0 &&
-            count_instances(wizard, unit) < wizard->n_servers) {
+            (unit->writes_storage || count_instances(wizard, unit) < wizard->n_servers)) {
             return "cold";
         }
     }
@@ -536,6 +434,36 @@ static bool use_policy_units(struct wizard *wizard)
     return true;
 }
 
+/* A hot standby runs all units. The optional ones are left alone, since a required unit would move
+ * the address. */
+static bool prepare_hot_standby(struct wizard *wizard)
+{
+    int count = 0;
+
+    for (const struct new_unit *unit = wizard->units; unit < wizard->units + wizard->n_units;
+         unit++) {
+        if (unit->writes_storage && !unit->is_optional && new_get_mail_port(unit->name) == 0 &&
+            count_instances(wizard, unit) < wizard->n_servers) {
+            return new_fail(
+                wizard, BATON_REFUSED,
+                "%s writes to %s, and a hot standby would run it twice. Choose a cold standby",
+                unit->name, wizard->share);
+        }
+    }
+    for (int i = 0; i < wizard->n_units; i++) {
+        if (!wizard->units[i].is_optional) {
+            wizard->units[count++] = wizard->units[i];
+        }
+    }
+    wizard->shape = NEW_PROXY;
+    if (count == wizard->n_units) {
+        return true;
+    }
+    wizard->n_units = count;
+    new_link_units(wizard);
+    return inspect_service(wizard);
+}
+
 static bool set_mail_policy(struct wizard *wizard, const char *answer)
 {
     bool is_hot = strcmp(answer, "hot") == 0;
@@ -551,9 +479,12 @@ static bool set_mail_policy(struct wizard *wizard, const char *answer)
         return new_fail(
             wizard, BATON_INVALID, "the shape disk needs a cold standby, and proxy a hot one");
     }
+    if (is_hot && !prepare_hot_standby(wizard)) {
+        return false;
+    }
     wizard->has_mail_policy = true;
-    if (is_hot) {
-        wizard->shape = NEW_PROXY;
+    for (int i = 0; i < wizard->n_units; i++) {
+        wizard->units[i].is_optional &= new_get_mail_port(wizard->units[i].name) == 0;
     }
     return use_policy_units(wizard);
 }
@@ -569,9 +500,13 @@ bool new_prompt_mail_policy(struct wizard *wizard)
         wizard->args->mail_policy,
         standby,
         standby,
-        set_mail_policy};
+        set_mail_policy,
+        true};
     bool has_smtp = has_mail_unit(wizard, SMTP_PORT), has_imap = has_mail_unit(wizard, IMAP_PORT);
 
+    if (has_smtp && has_imap && wizard->takes_proposals) {
+        return new_get_answer(wizard, &question);
+    }
     if (has_smtp && has_imap) {
         fprintf(
             wizard->out,

@@ -64,9 +64,27 @@ bool new_add_known_host(struct wizard *wizard, const char *line)
                wizard, BATON_IO, "%s can't be written: %s", wizard->temp_hosts, strerror(errno));
 }
 
+/* Returns true if the administrator's own ssh trusts the key in this line of known_hosts. */
+static bool is_trusted(const char *line)
+{
+    char *host = strndup(line, strcspn(line, " "));
+    const char *const argv[] = {"ssh-keygen", "-q", "-F", host, nullptr};
+    const char *key = line + strlen(host), *at;
+    struct new_output found;
+    bool has_lines = new_run_program(argv, nullptr, &found);
+
+    free(host);
+    if (!has_lines || strstr(found.out, "@revoked") != nullptr ||
+        strstr(found.out, "@cert-authority") != nullptr) {
+        return false;
+    }
+    at = strstr(found.out, key);
+    return at != nullptr && strchr(" \n", at[strlen(key)]) != nullptr;
+}
+
 /* Prints and records the server's host key. With --host-keys, it must be one of those. */
 static bool fetch_host_key(
-    struct wizard *wizard, const struct new_server *server, const char **type)
+    struct wizard *wizard, const struct new_server *server, const char **type, bool *is_new)
 {
     static const char *const types[] = {"ed25519", "ecdsa", "rsa"};
     const char *named = wizard->args->host_keys;
@@ -90,6 +108,10 @@ static bool fetch_host_key(
         fprintf(wizard->out, "%s presents the host key %s\n", server->host, fingerprint);
         if (named == NULL || is_fingerprint_listed(named, fingerprint)) {
             *type = *type == NULL || *type == types[i] ? types[i] : "TYPE";
+            *is_new = named != nullptr || !new_can_prompt(wizard) || !is_trusted(line.out);
+            if (!*is_new) {
+                fprintf(wizard->out, "Your ~/.ssh/known_hosts has that key.\n");
+            }
             return new_add_known_host(wizard, line.out);
         }
     }
@@ -116,11 +138,13 @@ bool new_verify_host_key(struct wizard *wizard, struct new_server *server)
         bool is_due = next == server || !next->is_configured;
 
         if (is_due && !next->has_known_key) {
-            if (!fetch_host_key(wizard, next, &type)) {
+            bool is_new = true;
+
+            if (!fetch_host_key(wizard, next, &type, &is_new)) {
                 return false;
             }
             next->has_known_key = true;
-            count++;
+            count += is_new;
         }
     }
     if (count == 0 || wizard->args->host_keys != NULL) {

@@ -155,7 +155,7 @@ static bool prompt_login(struct wizard *wizard)
         wizard->args->user,
         user,
         user,
-        set_login_user};
+        .set = set_login_user};
 
     if (wizard->on_windows) {
         login.text = "These are Windows servers. As which administrator shall Baton log in?";

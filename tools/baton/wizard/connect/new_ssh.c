@@ -41,7 +41,8 @@ EMBED_TEXT(new_account_sh, BATON_ACCOUNT_SH);
 EMBED_TEXT(new_undo_sh, BATON_UNDO_SH);
 EMBED_TEXT(new_disk_mark_sh, BATON_DISK_MARK_SH);
 EMBED_TEXT(new_replication_sh, BATON_REPLICATION_SH);
-EMBED_TEXT(new_postfix_filters_sh, BATON_POSTFIX_FILTERS_SH);
+EMBED_TEXT(new_unit_links_sh, BATON_UNIT_LINKS_SH);
+EMBED_TEXT(new_site_sh, BATON_SITE_SH);
 EMBED_TEXT(new_postfix_queue_sh, BATON_POSTFIX_QUEUE_SH);
 
 static void read_captured_output(int fd, char *text, size_t size)
@@ -451,12 +452,12 @@ bool new_ssh_run(
     char *functions = node_script_library();
     char *call = ssh_quote_argv((const char *[]){function, first, second, NULL});
     char *input = text_format_alloc(
-        "%s\n%s\n%s%s%s%s%s%s%s%s%s%s%s%s%s%s%sSMTP_PORTS='%s' MAILBOX_PORTS='%s%s'\n%s",
+        "%s\n%s\n%s%s%s%s%s%s%s%s%s%s%s%s%s%s%s%sSMTP_PORTS='%s' MAILBOX_PORTS='%s%s'\n%s",
         server->password != NULL ? server->password : "", functions, new_cgroup_sh, new_mounts_sh,
         new_disk_users_sh, new_properties_sh, new_failed_stop_sh, new_unit_sh, new_members_sh,
-        new_undo_sh, new_keys_sh, new_account_sh, new_postfix_filters_sh, new_postfix_queue_sh,
-        new_disk_mark_sh, new_replication_sh, new_server_sh, known_ports_list("smtp"),
-        known_ports_list("imap"), known_ports_list("pop3"), call);
+        new_undo_sh, new_keys_sh, new_account_sh, new_unit_links_sh, new_site_sh,
+        new_postfix_queue_sh, new_disk_mark_sh, new_replication_sh, new_server_sh,
+        known_ports_list("smtp"), known_ports_list("imap"), known_ports_list("pop3"), call);
     bool ok;
 
     new_show_progress(wizard, "%s: %s", server->host, what);

@@ -143,7 +143,7 @@ static bool prompt_power(struct wizard *wizard, const char *proposal)
         NULL,
         proposal != NULL ? proposal : NEW_NONE,
         NEW_NONE,
-        set_power};
+        .set = set_power};
 
     return new_get_answer(wizard, &question);
 }

@@ -251,12 +251,31 @@ static bool prompt_further(struct wizard *wizard)
         NULL,
         NEW_NONE,
         NEW_NONE,
-        set_further};
+        .set = set_further};
 
     while (!wizard->power.is_complete) {
         if (!new_get_answer(wizard, &further)) {
             return false;
         }
+    }
+    return true;
+}
+
+/* The agent can confirm that it knows the servers by their names. A person sees that guess, and is
+ * asked if its trial fails. */
+static bool guess_plugs(struct wizard *wizard)
+{
+    struct new_power *power = &wizard->power;
+    char key[KEY_SIZE];
+
+    power->is_complete = json_object_size(power->settings) == 0;
+    for (int i = 0; i < wizard->n_servers; i++) {
+        const char *name = wizard->server[i].name;
+
+        if (!store_setting(wizard, format_key(name, "plug", key), name)) {
+            return false;
+        }
+        fprintf(wizard->out, "To switch off %s, %s gets plug=%s.\n", name, power->name, name);
     }
     return true;
 }
@@ -276,6 +295,11 @@ static bool prompt_parameters(struct wizard *wizard, json_t *parameters)
         if (is_common && !is_password(name) && !prompt_common(wizard, name, subject)) {
             return false;
         }
+    }
+    bool is_first_try = json_object_size(wizard->power.earlier) == 0;
+
+    if (text_equals(own, "plug") && is_first_try && !wizard->args->yes && new_can_prompt(wizard)) {
+        return guess_plugs(wizard);
     }
     snprintf(subject, sizeof subject, "The agent's parameter %s", own);
     return json_object_get(parameters, own) == NULL ||

@@ -77,7 +77,12 @@ static bool try_server(struct wizard *wizard, const struct new_server *server)
 bool new_try_power(struct wizard *wizard)
 {
     for (int i = 0; i < wizard->n_servers; i++) {
-        if (!try_server(wizard, &wizard->server[i])) {
+        bool is_on;
+
+        new_show_progress(wizard, "%s: ask %s", wizard->server[i].name, wizard->power.name);
+        is_on = try_server(wizard, &wizard->server[i]);
+        new_end_progress(wizard);
+        if (!is_on) {
             return false;
         }
         fprintf(

@@ -133,6 +133,10 @@ bool new_check_ports(struct wizard *wizard, const struct new_server *server)
             unit->listen = "floating";
             continue;
         }
+        if (unit->port == unit->used_port && unit->page[0] == '\0') {
+            unit->listen = "local"; /* A firewall may keep the port for the other units. */
+            continue;
+        }
         return new_fail(
             wizard, BATON_REFUSED,
             "%s runs on %s, but %s port %d does not answer: %s. Baton would restart it. Let it "

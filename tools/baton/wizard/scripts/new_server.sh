@@ -6,52 +6,6 @@
 export LC_ALL=C
 set +f
 
-# True for the machine's own services, which Baton and the share depend on, or which run any user's programs.
-is_infrastructure() {
-    case $1 in
-    ssh* | systemd-* | dbus* | user@* | rpc* | nfs* | baton*) return 0 ;;
-    cron.* | crond.* | atd.*) return 0 ;;
-    *) return 1 ;;
-    esac
-}
-
-# Prints "INODE KIND PORT ADDRESS" for each listening socket. Any user can put a forged line into the name of a Unix socket,
-# so each path is looked up again.
-classify_sockets() {
-    sockets=$(list_sockets tcp -el && list_sockets udp -el && list_sockets unix -l) || return
-    printf '%s\n' "$sockets" | while read -r protocol _ _ _ inode _ _ port address; do
-        case $protocol:$address in
-        tcp:127.* | tcp:::1) kind=loopback ;;
-        udp:127.* | udp:::1) continue ;;
-        tcp:*) kind=listens ;;
-        udp:*) kind=udp ;;
-        *) continue ;;
-        esac
-        printf '%s\n' "$inode $kind $port $address"
-    done
-    printf '%s\n' "$sockets" | awk '$1 == "u_str" { print $9 }' | grep -Ex '/run/[[:alnum:]/._-]+|/[[:alnum:]/._-]+\.sock' |
-        grep -Ev '^/(run/user|tmp|home)/' | while read -r path; do
-            list_sockets unix -l src "$path" | awk '{ print $5, "unix", $9 }'
-        done
-}
-
-# Prints "INODE UNIT" for the sockets of the system's services.
-list_socket_owners() {
-    find /proc/[0-9]*/fd -lname 'socket:*' -printf '%h/%l\n' 2>/dev/null | prefix_units |
-        sed -n 's/^\([^ ]*\.service\) .*\[\([0-9]*\)]$/\2 \1/p'
-}
-
-# Prints "KIND UNIT PORT ADDRESS" for each listener, lowest port first. KIND is listens (TCP), loopback (TCP that other
-# machines can't reach), udp, or unix with a path instead of the port. Fails if the sockets can't be read.
-list_listeners() {
-    classified=$(classify_sockets) || return
-    {
-        printf '%s\n' "$classified"
-        list_socket_owners
-    } | awk 'NF >= 3 { kind[$1] = $2; port[$1] = $3 " " $4 }
-        NF == 2 && ($1 in kind) { print kind[$1], $2, port[$1] }' | sort -k 3n | uniq
-}
-
 # Prints the instances of a hollow unit, such as postgresql@15-main.service.
 list_instances() (
     is_hollow "$1" || exit 0
@@ -73,36 +27,10 @@ print_instances() {
     done
 }
 
-# Prints the timers that start the service $1. systemd knows only those that it has loaded.
-list_timers() {
-    {
-        systemctl show --value -p TriggeredBy -- "$1" | tr ' ' '\n'
-        systemctl list-unit-files --no-legend -- "${1%.service}.timer" | cut -d ' ' -f 1
-        grep -lsxF "Unit=$1" /etc/systemd/system/*.timer /lib/systemd/system/*.timer | sed 's,.*/,,'
-    } | grep '[.]timer$' | sort -u
-}
-
-# True for a service that is meant to exit: a oneshot unit, or one that only a timer starts.
-is_job() (
-    read_properties "$1" Id,Type,RemainAfterExit,UnitFileState
-    has_property RemainAfterExit no || exit 1
-    if has_property Type oneshot; then
-        exit 0
-    fi
-    has_property UnitFileState static && get_property Id && [ -n "$(list_timers "$value")" ]
-)
-
-# Prints a unit's configuration without comments. That is the directory in /etc that is named like the unit or its
-# instance, and the files in /etc on its command line.
+# Prints a unit's configuration in /etc without comments.
 read_configuration() {
-    directory=/etc/${1%%[-@.]*}
-    case $1 in
-    *.socket) systemctl cat -- "$1" ;;
-    *@*) directory=$directory/$(systemd-escape --unescape --instance -- "$1") ;;
-    esac
-    files=$(systemctl show -p ExecStart -- "$1" | grep -o '/etc/[^ ;]*' | grep -v '^/etc/init\.d/')
-    run_limited 10 grep -RIhsv --devices=skip --exclude-dir='*-available' --exclude='*.dpkg-*' '^[[:space:]]*[#;]' \
-        $files "$directory"
+    case $1 in *.socket) systemctl cat -- "$1" ;; esac
+    list_etc_paths "$1" | read_settings | cut -s -f 2-
 }
 
 # Prints the TCP ports of a stopped unit: those in its configuration, or else the one that is registered for its user.
@@ -219,72 +147,8 @@ print_candidate_units() {
     } | print_candidates likely
 }
 
-# Prints the local ports and Unix sockets that a unit's configuration names. A service in a chroot has only the end of a
-# socket's path.
-list_used_endpoints() {
-    read_configuration "$1" |
-        grep -Eo '((127\.0\.0\.1|localhost)]?|\[::1])[:#@][0-9]+|/run/[[:alnum:]/._-]+|[[:alnum:]_-]+/[[:alnum:]._-]+\.sock' |
-        sort -u |
-        while read -r endpoint; do
-            case $endpoint in
-            /*) readlink -f "$endpoint" ;;
-            *) echo "${endpoint##*[:#@]}" ;;
-            esac
-        done
-}
-
-# Prints the package of a unit.
-find_package() {
-    file=$(systemctl show --value -p FragmentPath -- "$1")
-    [ -n "$file" ] || return 0
-    dpkg-query --search -- "$file" | sed -n 's/^\([^ ]*\): .*/\1/p'
-    rpm -qf --qf '%{NAME}\n' "$file" | grep -v ' '
-} 2>/dev/null
-
-# Prints the services in the package of a unit.
-list_package_units() {
-    for package in $(find_package "$1"); do
-        dpkg-query --listfiles "$package" || rpm -ql "$package"
-    done 2>/dev/null | grep -o '[^/]*\.service$'
-}
-
-# Prints "companion UNIT REASON" for the listening units that work with the unit $1. Follows print_ports.
-# A port in the configuration may be that of a monitored target or a shared database, so its unit is only a "neighbour".
-# What a mail server names, such as a milter, handles its mail.
-print_companions() {
-    endpoints=$(list_used_endpoints "$1" | tr '\n' ' ')
-    siblings=$(list_package_units "$1" | tr '\n' ' ')
-    printf '%s\n' "$listeners" | while read -r kind unit port _; do
-        relation=companion
-        if [ -z "$unit" ] || is_in "$unit" "$seen" || is_infrastructure "$unit"; then
-            continue
-        elif $receives_mail && [ "$kind" = listens ] && is_in "$port" "$SMTP_PORTS $MAILBOX_PORTS"; then
-            reason="serves mail too, on port $port"
-        elif is_in "$unit" "$siblings"; then
-            reason="runs too, and is in the package of $1"
-        elif is_in "$port" "$endpoints" || is_in "${port#"${port%/*/*}/"}" "$endpoints"; then
-            reason="listens on $port, which the configuration of $1 names"
-            if [ "$kind" != unix ] && ! $receives_mail; then
-                relation=neighbour
-            fi
-        else
-            continue
-        fi
-        printf '%s\n' "$relation $unit $reason"
-    done
-    # On a standby nothing listens yet, but a socket often has the name of its unit.
-    for endpoint in $endpoints; do
-        unit=$(basename -s .sock -- "$endpoint").service
-        if [ "${endpoint##*.}" = sock ] && [ ! -e "/${endpoint#/}" ] && ! is_in "$unit" "$seen" &&
-            ! is_infrastructure "$unit" && systemctl cat -- "$unit" >/dev/null 2>&1; then
-            printf '%s\n' "companion $(systemctl show --value -p Id -- "$unit") has the name of $endpoint, which $1 uses"
-        fi
-    done
-}
-
-# Prints the lines of $listeners for the members of the unit $1, under its name. Sets $receives_mail.
+# Prints the lines of $listeners for the members of the unit $1, under its name.
 print_ports() {
-    receives_mail=false
     while read -r kind unit port address; do
         if [ "$kind" = unix ] || ! is_in "$unit" "$seen"; then
             continue
@@ -292,9 +156,6 @@ print_ports() {
         printf '%s\n' "$kind $1 $port"
         if [ "$kind" = listens ]; then
             printf '%s\n' "bound $1 $port $address"
-        fi
-        if is_in "$port" "$SMTP_PORTS"; then
-            receives_mail=true
         fi
     done <<END
 $listeners
@@ -315,21 +176,13 @@ list_device_mounts() {
     done
 }
 
-# Reports the services with files open on the device $1 as companions, the oldest process first.
-print_disk_users() {
-    targets=$(list_device_mounts "$1") || exit
-    printf '%s\n' "$targets" | list_disk_users | grep -o '^[^ ]*\.service' | print_candidates |
-        sed 's/^unit \(.*\)/companion \1 has files open on the disk/'
-}
-
-# print_service_facts "UNIT, …" [DEVICE]: reports the members, ports and companions of each unit, which of the others it
-# starts after, and all listening units.
+# print_service_facts "UNIT, …": reports the members and ports of each unit, which of the others it starts after, and all
+# listening units.
 print_service_facts() {
     listeners=$(list_listeners) || exit
     printf '%s\n' "$listeners" | while read -r kind unit _; do
         [ "$kind" = unix ] || is_infrastructure "$unit" || printf '%s\n' "listener $unit"
     done
-    [ -z "$2" ] || print_disk_users "$2"
     services=$(printf '%s\n' "$1" | tr , ' ')
     for service in $services; do
         for earlier in $(systemctl show --value -p After -- "$service"); do
@@ -346,10 +199,6 @@ print_service_facts() {
             print_sites "$service" "$member"
         done
         print_ports "$service"
-        print_companions "$service"
-        case $service in
-        postfix.service | postfix@*) print_postfix_companions "$service" ;;
-        esac
     done
 }
 
@@ -412,6 +261,20 @@ print_hollow_state() {
     printf '%s\n' "hollow $hollow" "ActiveState $activity"
 }
 
+# True if the unit has a configuration in /etc, or is a local one that can be enabled.
+is_set_up() (
+    read_properties "$1" FragmentPath,UnitFileState
+    if has_property FragmentPath "/etc/systemd/system/$1" && has_property UnitFileState disabled; then
+        exit 0
+    fi
+    for path in "${1%%[-@.]*}" "${1%%[-0-9.]*}" "${1%.service}.conf" "init.d/${1%.service}" "systemd/system/$1.d"; do
+        if [ -n "$path" ] && [ -e "/etc/$path" ]; then
+            exit 0
+        fi
+    done
+    exit 1
+)
+
 # Reports a unit's state. Its relatives are its members, and the units that it is part of.
 print_unit_state() {
     systemctl show -p Id,LoadState,UnitFileState -- "$1" | sed 's/=/ /'
@@ -419,6 +282,9 @@ print_unit_state() {
     if is_job "$1"; then
         echo 'job yes'
         list_timers "$main_unit" | sed 's/^/timer /'
+    fi
+    if ! is_infrastructure "$main_unit" && is_set_up "$main_unit"; then
+        echo 'set-up yes'
     fi
     parents=$(systemctl show --value -p PartOf -- "$1")
     printf 'relative %s\n' $seen $parents

@@ -6,7 +6,19 @@
 # them; a link at the old place serves the programs that create the sockets, such as Dovecot.
 MAIL_QUEUES='maildrop incoming active deferred defer hold bounce trace corrupt saved flush'
 
-run_main_postconf() { run_unit_postconf postfix.service "$@"; }
+# Prints "UNIT PATH" for the listeners on the Unix sockets whose paths are on stdin. A listener may have bound its socket
+# by another path, such as one through /var/run.
+# shellcheck disable=SC3013  # dash, bash and BusyBox have -ef
+list_socket_units() {
+    bound=$(list_listeners | sed -n 's/^unix //p')
+    while read -r wanted; do
+        printf '%s\n' "$bound" | while read -r unit path; do
+            [ ! "$path" -ef "$wanted" ] || printf '%s\n' "$unit $path"
+        done
+    done | sort -u
+}
+
+run_main_postconf() { PATH=$PATH:/usr/sbin:/usr/local/sbin postconf -c /etc/postfix "$@" 2>/dev/null; }
 
 # Prints why the directory $1 can't hold a queue, or nothing.
 test_queue_storage() {

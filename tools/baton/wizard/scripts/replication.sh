@@ -28,7 +28,7 @@ print_peer_ports() {
     for port in $(printf '%s\n' "$listeners" | grep -F "listens $1 " | cut -d ' ' -f 3 | sort -u); do
         connections=$(list_sockets tcp -e state established "dport = :$port and ( $2 )") || return
         for inode in $(printf '%s\n' "$connections" | cut -d ' ' -f 5); do
-            if printf '%s\n' "$owners" | grep -qxF "$inode $1"; then
+            if printf '%s\n' "$owners" | grep -qxF "owner $inode $1"; then
                 echo "$port"
             fi
         done

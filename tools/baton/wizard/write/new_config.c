@@ -129,7 +129,7 @@ void new_print_units(const struct wizard *wizard, FILE *out, const char *before)
         if (unit->page[0] != '\0') {
             new_print_escaped(out, " page=\"", unit->page, "\"");
         }
-        fprintf(out, "/>\n");
+        fprintf(out, "%s/>\n", unit->is_optional ? " optional=\"true\"" : "");
     }
 }
 

@@ -110,7 +110,7 @@ void new_print_queue_plan(const struct wizard *wizard)
             wizard->out,
             "  - move Postfix's queue to %s/postfix-queue, so that queued mail moves too;\n"
             "    that restarts %s\n",
-            get_storage(wizard), wizard->unit);
+            get_storage(wizard), new_name_units(wizard));
     }
 }
 

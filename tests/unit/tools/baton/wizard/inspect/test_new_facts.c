@@ -62,6 +62,11 @@ bool __wrap_new_ssh_run(
 
     (void)what;
     (void)second;
+    if (text == nullptr && text_equals(function, "print_unit_state") &&
+        strstr(first, ".service") != nullptr && !text_equals(first, SHELL)) {
+        snprintf(output->out, sizeof output->out, LOADED("%s") "set-up yes\n", first);
+        return true;
+    }
     if (text == NULL) {
         text = find_report(ordinary_reports, index, function, first);
     }
@@ -142,8 +147,8 @@ static void check_field(const struct new_fact_kind *kind, int field)
 {
     /* The last field of these never enters a command or the configuration. */
     static const char *const messages[] = {
-        "companion", "neighbour", "first-line",    "redirect",       "identity",   "serial",
-        "obstacle",  "result",    "local-mailbox", "queue-obstacle", "replicates", NULL};
+        "uses",     "beside", "first-line",    "redirect",       "identity",   "serial",
+        "obstacle", "result", "local-mailbox", "queue-obstacle", "replicates", NULL};
     static const char *const hostile[] = {
         "%s\033[2J", "%s\xC2\x9B;", "%s'", "%s\"", "%s\xE2\x80\x99", "%s$(id)",
         "%s`id`",    "%s;id",       "-%s", "%s,x", "%s/><set/>",     "%s*"};
@@ -319,8 +324,8 @@ static const struct {
      {{TWO, "print_instances", NULL, "instance web " SHELL "\nserving-instance web " SHELL}},
      "one reports nothing; two reports \"" SHELL "\". Name the instance to guard with --unit"},
     {choose_units,
-     {{TWO, "print_service_facts", NULL, "companion " SHELL " runs"}},
-     "one reports nothing; two reports \"" SHELL " runs\". Answer with --with"},
+     {{TWO, "print_site_facts", NULL, "uses web.service " SHELL " 22 connected"}},
+     "not all servers have enabled or configured it. Answer with --with"},
     {choose_port,
      {{ONE, "print_service_facts", NULL, "configured web.service 7000"},
       {TWO, "print_service_facts", NULL, "configured web.service 25"}},
@@ -329,10 +334,6 @@ static const struct {
      {{ONE, "print_service_facts", NULL, "configured web.service 7000"},
       {TWO, "print_service_facts", NULL, "configured web.service 025"}},
      "one reports \"7000\"; two reports \"025\". Answer with --port"},
-    {choose_units,
-     {{BOTH, "print_unit_state", NULL, LOADED("postfix.service")},
-      {TWO, "print_service_facts", NULL, "companion dovecot.service runs"}},
-     "one reports nothing; two reports \"dovecot.service runs\". Answer with --with"},
     {choose_nlb,
      {{TWO, "print_server_facts", NULL, "cluster 10.9.0.100/24 LAN"}},
      "one reports nothing; two reports \"10.9.0.100/24 LAN\". Answer with --nlb yes"},
@@ -368,15 +369,6 @@ TEST(an_alias_may_be_missing_where_the_unit_is_disabled)
     ck_assert_str_eq(wizard.unit, "web.service");
 }
 
-TEST(a_companion_that_runs_on_all_servers_is_accepted)
-{
-    reports = (struct report[REPORTS_MAX]){
-        {BOTH, "print_service_facts", NULL, "companion log.service runs"},
-        {BOTH, "print_unit_state", "log.service", LOADED("log.service")}};
-    ck_assert(choose_units());
-    ck_assert_str_eq(wizard.unit, "web.service, log.service");
-}
-
 static const struct {
     int server;
     const char *facts, *first;
@@ -397,13 +389,91 @@ TEST_EACH(a_companion_starts_first_unless_all_servers_order_it_later, COUNT(orde
     ck_assert_str_ne(new_get_ordered_unit(&wizard, 1)->name, orders[_i].first);
 }
 
-TEST_EACH(yes_accepts_a_neighbour_only_where_it_keeps_running, 2)
+/* ---- The whole site ---- */
+
+#define MAIL_SITE                                                                                  \
+    "running mta.service\nrunning imap.service\nrunning db.service\nrunning spam.service\n"        \
+    "running cache.service\nrunning php.service\nrunning www.service\n"                            \
+    "serves mta.service 25\nserves imap.service 143\nserves www.service 443\n"                     \
+    "uses mta.service imap.service /run/lmtp x\nuses mta.service spam.service 11332 x\n"           \
+    "uses imap.service db.service 3306 x\nuses spam.service cache.service 6379 x\n"                \
+    "uses www.service php.service /run/php.sock x\nuses www.service db.service 3306 x\n"           \
+    "opens db.service writes\n"
+#define WEB_SITE                                                                                   \
+    "running web.service\nserves web.service 80\nrunning db.service\n"                             \
+    "uses web.service db.service 3306 x\naccount web.service shop\n"
+#define WATCHER "running watch.service\nserves watch.service 9104\n"
+#define RELAY   "running mta.service\nrelays mta.service\n"
+#define REPLICA "running db.service\nreplica db.service\n"
+
+/* `units` is the start order, with "?" after an optional unit. */
+static const struct {
+    const char *named, *active, *standby, *units;
+} sites[] = {
+    {"mta.service", MAIL_SITE, "", "db imap cache spam mta php? www?"},
+    {"www.service", MAIL_SITE, "", "db php www imap? cache? spam? mta?"},
+    /* Clients reach the named unit only through another. */
+    {"db.service", WEB_SITE, "", "db web"},
+    {"web.service", WEB_SITE "uses db.service web.service 80 x", "", "db web"},
+    {"web.service", WEB_SITE WATCHER "uses watch.service db.service 3306 x", WATCHER, "db web"},
+    {"web.service", WEB_SITE "running push.service\nuses push.service db.service 3306 x", "",
+     "db web"},
+    {"web.service",
+     WEB_SITE "running job.service\nuses job.service db.service 3306 x\naccount job.service shop",
+     "", "db web job?"},
+    {"web.service", WEB_SITE "running ftp.service\nserves ftp.service 21", "", "db web"},
+    {"web.service", WEB_SITE "running ftp.service\nopens ftp.service writes", "", "ftp db web"},
+    {"web.service", WEB_SITE WATCHER "opens watch.service reads", WATCHER, "db web"},
+    {"web.service", WEB_SITE RELAY "uses web.service mta.service 25 x", RELAY, "db web"},
+    {"web.service", WEB_SITE REPLICA, REPLICA, "web"},
+};
+
+TEST_EACH(the_site_is_found_by_what_its_units_do, COUNT(sites))
+{
+    char units[NEW_WORD_SIZE] = "";
+    struct text_buffer out = {units, sizeof units, 0};
+
+    reports = (struct report[REPORTS_MAX]){{ONE, "print_site_facts", nullptr, sites[_i].active},
+                                           {TWO, "print_site_facts", nullptr, sites[_i].standby}};
+    ck_assert(new_set_units(&wizard, sites[_i].named) && new_prompt_companions(&wizard));
+    for (int i = 0; i < wizard.n_units; i++) {
+        const struct new_unit *unit = new_get_ordered_unit(&wizard, i);
+
+        text_append(
+            &out, "%s%.*s%s", i > 0 ? " " : "", (int)strcspn(unit->name, "."), unit->name,
+            unit->is_optional ? "?" : "");
+    }
+    ck_assert_str_eq(units, sites[_i].units);
+}
+
+TEST_EACH(a_proxy_requires_only_what_runs_on_all_servers, 2)
 {
     reports = (struct report[REPORTS_MAX]){
-        {BOTH, "print_service_facts", NULL, "neighbour " SHELL " listens"}};
-    wizard.shape = _i == 0 ? NEW_SHARE : NEW_PROXY;
+        {ONE, "print_site_facts", nullptr, WEB_SITE},
+        {TWO, "print_site_facts", nullptr, _i == 0 ? "" : "running db.service"}};
+    wizard.shape = NEW_PROXY;
     ck_assert(choose_units());
     ck_assert_int_eq(wizard.n_units, 1 + _i);
+}
+
+TEST(a_used_unit_must_be_installed_on_all_servers)
+{
+    reports = (struct report[REPORTS_MAX]){
+        {ONE, "print_site_facts", nullptr, WEB_SITE},
+        {TWO, "print_unit_state", "db.service", "Id db.service\nLoadState not-found"}};
+    ck_assert(!choose_units());
+    ck_assert_msg(strstr(wizard.error.text, "two has no unit db.service"), "%s", wizard.error.text);
+}
+
+TEST(the_options_overrule_the_proposals)
+{
+    reports = (struct report[REPORTS_MAX]){{ONE, "print_site_facts", nullptr, MAIL_SITE}};
+    args.with = "db.service,www.service";
+    args.optional = "db";
+    ck_assert(new_set_units(&wizard, "mta.service") && new_prompt_companions(&wizard));
+    ck_assert_str_eq(wizard.unit, "mta.service, db.service, www.service");
+    ck_assert(wizard.units[1].is_optional);
+    ck_assert(!wizard.units[2].is_optional);
 }
 
 /* ---- NLB ---- */
