@@ -115,7 +115,7 @@ TEST_EACH(a_password_is_asked_for_only_while_sudo_wants_one, COUNT(logins))
 /* ---- Invalid options ---- */
 
 static const struct question address = {"Which address?", "--address", "10.9.0",
-                                        NEW_NONE,         NEW_NONE,    new_set_address};
+                                        NEW_NONE,         NEW_NONE,    .set = new_set_address};
 
 TEST(an_invalid_option_is_asked_for)
 {
@@ -151,4 +151,43 @@ TEST(an_invalid_port_is_asked_for)
     ck_assert_msg(new_prompt_probes(&wizard), "%s", wizard.error.text);
     ck_assert_int_eq(count_printed("99999 is not a port"), 1);
     ck_assert_int_eq(wizard.units->port, 5432);
+}
+
+/* ---- Local data ---- */
+
+static const struct {
+    const char *place, *named, *open_files;
+    bool has_shared_data;
+    const char *proposal;
+} local_data[] = {
+    {"/var/lib/redis", "nginx.service", "", true, "[yes]"},
+    {"/var/lib/php/sessions", "nginx.service", "", false, "[yes]"},
+    {"/var/lib/redis", "redis-server.service", "", true, "[no]"},
+    {"/var/lib/redis", "nginx.service", "", false, "[no]"},
+    {"/var/lib/redis", "nginx.service", "/var/lib/redis/appendonly.aof", true, "[no]"},
+    {"/var/lib/mysql", "nginx.service", "", true, "[no]"},
+    {"/var/mail", "postfix.service", "", true, "[no]"},
+};
+
+TEST_EACH(only_a_cache_is_proposed_as_dispensable, COUNT(local_data))
+{
+    char *detail = text_format_alloc(
+        "a move would leave behind what the service writes in %s, and the drill has found 1 more",
+        local_data[_i].place);
+    json_t *group = json_pack(
+        "{s:{s:[{s:s},{s:s,s:s}]}}", "readiness", "checks", "detail", detail, "name", "local-data",
+        "detail", local_data[_i].open_files);
+    bool has_accepted = true;
+
+    wizard.printed = json_object();
+    wizard.n_units = wizard.n_named = 1;
+    text_copy(wizard.units->name, sizeof wizard.units->name, local_data[_i].named);
+    wizard.units->writes_storage = local_data[_i].has_shared_data;
+    type("no\n");
+    ck_assert(new_settle_local_data(&wizard, &args, group, &has_accepted));
+    ck_assert(!has_accepted);
+    ck_assert_int_eq(count_printed(local_data[_i].proposal), 1);
+    json_decref(wizard.printed);
+    json_decref(group);
+    free(detail);
 }
