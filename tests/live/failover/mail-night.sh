@@ -1,40 +1,60 @@
 #!/bin/bash
-# mail-night.sh BUILD hot|cold[-nfs] [SEED [SECONDS]]: the mail tutorial's pair, with a milter, lives through rounds of
-# one or two random faults, while clients send numbered mails and read them by IMAP. After each round, mail must return
-# without an operator. No mail may be lost, bounced or refused for good, no mailbox may shrink, no two servers may serve,
-# and each headline must be true. With -nfs the share is on a real NFS server; otherwise mail also needs Amavis, DNS and
-# PostgreSQL. FAULTS limits the kinds.
+# mail-night.sh BUILD site|hot|cold[-nfs] [SEED [SECONDS]]: the servers of a mail tutorial live through rounds of one or
+# two random faults, while clients send numbered mails and read them by IMAP. After each round, mail must return without
+# an operator. No mail may be lost, bounced or refused for good, no mailbox may shrink, no two servers may serve, and
+# each headline must be true. FAULTS limits the kinds.
+#   site         baton-mail-site(7), with a fault for each unit. Submission and webmail must return too.
+#   hot, cold    baton-floating-ip(7), with a milter, Amavis, DNS and PostgreSQL.
+#   -nfs         that pair with only the milter, and the share on a real NFS server.
 # shellcheck disable=SC2034,SC2119,SC2015,SC2317,SC2016  # variables and functions for the lab; scripts for the servers
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" expect
 # shellcheck source=tests/live/everyday/common
 . "$(dirname "$0")/../everyday/common"
-download milter opendkim && download mail-night opendkim postfix dovecot-core && download backends || exit 2
-case ${2:-} in
+MODE=${2:-}
+if [ "$MODE" != site ]; then
+    download milter opendkim && download mail-night opendkim postfix dovecot-core && download backends || exit 2
+fi
+case $MODE in
+site) LAB_SYSTEM=mail-site && lab_enter systemd "$@" ;;
 hot | cold) lab_enter systemd "$@" ;;
 hot-nfs | cold-nfs) lab_enter kernel "$@" ;;
-*) echo "usage: $0 BUILD hot|cold[-nfs] [SEED [SECONDS]]" >&2 && exit 2 ;;
+*) echo "usage: $0 BUILD site|hot|cold[-nfs] [SEED [SECONDS]]" >&2 && exit 2 ;;
 esac
 unset LAB_NO_HARM
 lab_load manual
 lab_load messages
 lab_load nemesis
-lab_load services/mail-tutorial
-lab_load services/mail-backends
-SERVICE_STANDBY=${2%-nfs} LAB_BATON_SECONDS=200
-export LAB_CLIENT_READS='ben secret'
+if [ "$MODE" = site ]; then
+    lab_load services/mail-site
+    lab_load services/mail-site-faults
+    export LAB_CLIENT_READS='ben@baton.test secret'
+else
+    lab_load services/mail-tutorial
+    lab_load services/mail-backends
+    SERVICE_STANDBY=${MODE%-nfs}
+    export LAB_CLIENT_READS='ben secret'
+fi
+LAB_BATON_SECONDS=200
 SEED=${3:-${BATON_SEED:-$RANDOM}} EVIDENCE=$LAB_DIR/evidence
 RETURN_S=400 # two minutes for the service to recover, a start that times out, and a failover
 UNITS=(postfix dovecot opendkim) DAEMONS=(master qmgr dovecot opendkim)
 
 NEMESIS_TARGETS=(active active other) NEMESIS_SECONDS=(2 5 12 25 50) NEMESIS_PAIR_ODDS=2
-NEMESIS_FAULTS=(kill kill hang hang restart reload reboot power_cut power_cut cable share_away share_read_only
-    share_full share_unmounted restart_batond failover failback maintenance drill stop)
-if [ "$LAB_LEVEL" = kernel ]; then
-    NEMESIS_FAULTS+=(share_stale) KERNEL_NFS_LEASE_S=15 LAB_CLIENT_EVERY_MS=900 LAB_BATON_SECONDS=600
-else
-    NEMESIS_FAULTS+=(upgrade full_disk cable overload dead_filter dead_resolver lost_lookup)
-fi
+NEMESIS_FAULTS=(reboot power_cut power_cut cable share_away share_read_only share_full share_unmounted restart_batond
+    failover failback maintenance drill stop)
+DAEMON_FAULTS=(kill kill hang hang restart reload)
+case $MODE in
+site) NEMESIS_FAULTS+=("${SITE_FAULTS[@]}" "${SITE_FAULTS[@]}" full_disk cable overload) ;;
+*-nfs)
+    NEMESIS_FAULTS=("${DAEMON_FAULTS[@]}" "${NEMESIS_FAULTS[@]}" share_stale)
+    KERNEL_NFS_LEASE_S=15 LAB_CLIENT_EVERY_MS=900 LAB_BATON_SECONDS=600
+    ;;
+*)
+    NEMESIS_FAULTS=("${DAEMON_FAULTS[@]}" "${NEMESIS_FAULTS[@]}" upgrade full_disk cable overload dead_filter dead_resolver
+        lost_lookup)
+    ;;
+esac
 [ -z "${FAULTS:-}" ] || read -ra NEMESIS_FAULTS <<<"$FAULTS"
 
 # ---- The share. Without NFS it is a tmpfs, which each server mounts by a helper that can fail ---------------------
@@ -183,7 +203,10 @@ heal_node() { # SERVER
     on "$1" "pkill -CONT -x '$(IFS='|' && echo "${DAEMONS[*]}")' || :
         ! findmnt -O ro /srv/mail || mount -o remount,bind,rw /srv/mail
         [ -z \"\$(dpkg --audit)\" ] || DEBIAN_FRONTEND=noninteractive dpkg --configure -a"
-    [ "$LAB_LEVEL" = kernel ] || backends_heal "$1"
+    case $MODE in
+    site) site_heal "$1" ;;
+    hot | cold) backends_heal "$1" ;;
+    esac
 }
 
 # A fence may switch a server off at any time.
@@ -197,7 +220,7 @@ heal() {
         wait_for is_up files && on files 'rm -rf /filler'
     else
         mount -o remount,size=1G "$LAB_DIR/share" && rm -f "$LAB_DIR"/share/.down*
-        backends_heal_database
+        [ "$MODE" = site ] || backends_heal_database
         for server in "${LAB_NODES[@]}"; do
             lab_free_disk "$server" && lab_plug_cable "$server" clients && lab_plug_cable "$server" management
         done
@@ -243,6 +266,7 @@ nemesis_end_round() { # DESCRIPTION
     if [[ $1 =~ ^round\ [0-9]+:\ overload[^,]*$ ]]; then
         check "the full service has kept its sessions ($what)" has_kept_sessions
     fi
+    [ "$MODE" != site ] || site_end_round "$1" "$what"
     lab_event share-fault-end && lab_event by-hand-end server01 && lab_event by-hand-end server02
     require "no mail is lost or bounced ($what)" promise lab_nothing_lost
     check "no mail is refused for good, and no mailbox shrinks ($what)" promise judge_anew mail
@@ -250,7 +274,9 @@ nemesis_end_round() { # DESCRIPTION
     check "each headline is true ($what)" judge_anew headlines
 }
 
-# ---- The pair -----------------------------------------------------------------------------------------------------
+# ---- The servers --------------------------------------------------------------------------------------------------
+
+allow_overload() { on "$1" 'postconf -e smtpd_client_connection_count_limit=0 smtpd_junk_command_limit=1000'; } # SERVER
 
 install_milter() { # SERVER
     if [ "$LAB_LEVEL" != kernel ]; then
@@ -262,7 +288,6 @@ install_milter() { # SERVER
             "Socket inet:8891@127.0.0.1" >>/etc/opendkim.conf
         SYSTEMCTL_SKIP_SYSV=1 systemctl --quiet enable opendkim; systemctl restart opendkim
         postconf -e smtpd_milters=inet:127.0.0.1:8891 non_smtpd_milters=inet:127.0.0.1:8891
-        postconf -e smtpd_client_connection_count_limit=0 smtpd_junk_command_limit=1000 # for fault_overload
         systemctl restart postfix'
 }
 
@@ -294,27 +319,40 @@ run_wizard() { # OPTION…
         --notify ops@baton.test --mail-server "$MAIL_SERVER" "$@"
 }
 
+guard_pair() {
+    openssl genrsa -out "$LAB_DIR/dkim" 2048 2>/dev/null
+    tutorial_begin && lab_parallel "${LAB_NODES[*]}" allow_overload || lab_broken "can't prepare the servers"
+    tutorial_make_pair
+    lab_parallel "${LAB_NODES[*]}" install_milter || lab_broken "can't install the milter"
+    if [ "$LAB_LEVEL" != kernel ]; then
+        backends_start_database && lab_parallel "${LAB_NODES[*]}" backends_install || lab_broken "can't install the backends"
+    fi
+    lab_event by-hand server01 && lab_event by-hand server02 # Both servers run Postfix until the wizard stops one.
+    lab_start_client
+    if [ "$SERVICE_STANDBY" = cold ]; then
+        require "baton new" lab_ask run_wizard --mail-policy cold --fence none
+        require "the group gets a fence" add_power_fence
+    else
+        require "baton new" lab_ask run_wizard --mail-policy hot --fence arp
+    fi
+    lab_event by-hand-end server01 && lab_event by-hand-end server02
+}
+
+guard_site() {
+    site_begin && lab_parallel "${LAB_NODES[*]}" allow_overload || lab_broken "can't prepare the servers"
+    lab_parallel "${LAB_NODES[*]}" site_prepare_faults || lab_broken "can't prepare the faults"
+    site_make_pair
+    lab_start_client
+    require "baton new" lab_ask tutorial_answer_wizard
+}
+
 make_share || lab_broken "can't make the share"
 [ "$LAB_LEVEL" = kernel ] || lab_plug_clients
 [ "$LAB_LEVEL" = kernel ] || LAB_SHARE_DEVICE=/nas
 lab_machines
 messages_listen
-openssl genrsa -out "$LAB_DIR/dkim" 2048 2>/dev/null
-lab_parallel "${LAB_NODES[*]}" mount_share && tutorial_begin || lab_broken "can't prepare the servers"
-tutorial_make_pair
-lab_parallel "${LAB_NODES[*]}" install_milter || lab_broken "can't install the milter"
-if [ "$LAB_LEVEL" != kernel ]; then
-    backends_start_database && lab_parallel "${LAB_NODES[*]}" backends_install || lab_broken "can't install the backends"
-fi
-lab_event by-hand server01 && lab_event by-hand server02 # Both servers run Postfix until the wizard stops one.
-lab_start_client
-if [ "$SERVICE_STANDBY" = cold ]; then
-    require "baton new" lab_ask run_wizard --mail-policy cold --fence none
-    require "the group gets a fence" add_power_fence
-else
-    require "baton new" lab_ask run_wizard --mail-policy hot --fence arp
-fi
-lab_event by-hand-end server01 && lab_event by-hand-end server02
+lab_parallel "${LAB_NODES[*]}" mount_share || lab_broken "can't mount the share"
+if [ "$MODE" = site ]; then guard_site; else guard_pair; fi
 require "the client is served" wait_for has_returned 0
 require "the standby is healthy" wait_for is_settled
 

@@ -25,16 +25,10 @@ run_on_controller() { # PAGE NAME
 }
 history_has() { lab_baton history --limit 200 | grep -- "$1"; }
 greets() { lab_on "$1" bash -c 'read -r -t 2 line </dev/tcp/127.0.0.1/25 && [[ $line == 220* ]]'; }
-is_restarted_after_kill() { manual_type "$1" baton-floating-ip.7 kill && wait_for greets "$1"; }
+is_restarted_after_kill() { lab_kill_units "$1" 'postfix.*' && wait_for greets "$1"; }
 
 # ---- Two Linux servers with a floating IP --------------------------------------------------------
 
-page=baton-floating-ip.7
-mapfile -t commands < <(manual_example $page guide servers)
-for host in "${LAB_NODES[@]}"; do
-    check "$host has no floating address in a file" not lab_on "$host" sh -c "${commands[0]}"
-    check "$host has the share" lab_on "$host" sh -c "${commands[1]}"
-done
 require "keys" run_on_controller baton-setup.7 keys
 # The service on server01 is killed twice. By default, the second time within ten minutes moves it.
 quick=$(printf '<set name="%s" value="%s"/>' every 0.3 restart_deadline 60 restarts 3)
@@ -46,7 +40,7 @@ check "preflight reports only the missing drill" misses_only_a_drill
 require "start" run_on_controller baton-setup.7 start
 : >"$LAB_DIR/server03/runs-batond"
 require "server01 gets the floating address" wait_for lab_all_well server01
-check "the first move" run_on_controller $page move
+check "the first move" run_on_controller baton-floating-ip.7 move
 check "server01 is active again after the move" wait_for lab_is_active server01
 
 check "the mail service is killed, and comes back" is_restarted_after_kill server01
@@ -54,7 +48,7 @@ check "it was restarted in place" wait_for history_has 'restart in place.*ok'
 check "the manual's ssh command logs in as Baton does" run_on_controller baton-failures.7 as-baton
 check "a host key is replaced" run_on_controller baton-failures.7 new-key
 check "Baton can still log in" run_on_controller baton-failures.7 as-baton
-check "history" run_on_controller $page history
+check "history" run_on_controller baton-mail-site.7 history
 check "the history shows the restart" output_has "repaired server01"
 check "nothing has moved" wait_for lab_is_active server01
 

@@ -9,7 +9,7 @@ lab_enter systemd "$@"
 lab_load manual
 lab_load messages
 lab_load services/mail-tutorial
-page=baton-floating-ip.7
+page=baton-floating-ip.7 site_page=baton-mail-site.7
 lab_machines
 messages_listen
 
@@ -64,8 +64,8 @@ check "a drill finds the other certificate" not lab_baton drill mail --wait
 check "... in the README's words" output_has "$(sed -n 's/^\(baton: refused: .*\) …$/\1/p' "$LAB_ROOT/README.md")"
 lab_on server01 cat $certificate | lab_write server02 $certificate 600
 
-shows_restart() { manual_type server03 $page history | grep 'repaired server01'; }
-check "Postfix is killed" manual_type server01 $page kill
+shows_restart() { manual_type server03 $site_page history | grep 'repaired server01'; }
+check "Postfix is killed" lab_kill_units server01 'postfix.*'
 check "... and restarted" wait_for shows_restart
 require "... and all is well" wait_for lab_all_well server01
 
@@ -85,7 +85,7 @@ require "... and all is well again" wait_for lab_all_well server01
 
 lab_power_off server01
 require "after a power cut, server02 takes over by itself" wait_for lab_is_active server02
-check "the status reads as on the page" wait_for lab_headline_has "$(grep '^mail runs on server02' "$(manual_file $page)")"
+check "the status reads as on the page" wait_for lab_headline_has "$(grep '^mail runs on server02' "$(manual_file $site_page)")"
 check "it accepts mail" send_mails "$LAB_FLOATING" new
 check "each user has the old and the new mail" wait_for have_mails old new
 check "... and the folder" has_mails anna old/v1.0 old
@@ -93,5 +93,5 @@ check "... and the folder" has_mails anna old/v1.0 old
 lab_boot server01
 require "server01 returns as the standby" wait_for lab_all_well server02
 require "... and its checks pass" wait_for lab_baton preflight mail
-check "the page's drill passes" manual_type server03 $page drill
+check "the page's drill passes" manual_type server03 $site_page drill
 check "... and the history knows whose restart that was" eval '! lab_baton history mail | grep "not by Baton"'
