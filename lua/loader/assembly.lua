@@ -131,7 +131,7 @@ function assembly.complete(spec, host)
     local set = setting_values.values
     local list = resource_list.new(resource_merge.build(spec.resources, host.find_module), host)
     tables.merge(list, { own = {}, required = {}, shared_requirements = {}, shares = {}, services = {}, unproven = {},
-        resource_probes = {}, restart_deadline = set.restart_deadline, settings = set,
+        resource_probes = {}, optional_probes = {}, restart_deadline = set.restart_deadline, settings = set,
         has_own_health = spec.health ~= health.default })
     for _, r in ipairs(list) do
         local seconds = set.deadline

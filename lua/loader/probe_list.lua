@@ -151,7 +151,7 @@ local function add_resource_probes(list, overrides, set)
             end
             if p and not p.warn_only then
                 table.insert(list.probes_of[i], name)
-                table.insert(list.own, name)
+                table.insert(r.optional and list.optional_probes or list.own, name)
             end
         end
     end
@@ -172,6 +172,8 @@ local function add_required_resource(list, name, r, set)
     if list.names[r.name] then
         error(("%s is both a resource, which runs on one node, and a requirement, which runs on all: keep one")
             :format(r.name), 0)
+    elseif r.optional then
+        error(("the requirement %s can't be optional: remove one of the two"):format(r.name), 0)
     end
     local probes
     if r.probes then

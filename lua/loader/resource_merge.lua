@@ -92,6 +92,16 @@ local function remove_resources(list, items, elements)
     end
 end
 
+---@param list Resource[]
+---@return Resource[]
+local function put_optional_last(list)
+    local essential, optional = {}, {}
+    for _, r in ipairs(list) do
+        table.insert(r.optional and optional or essential, r)
+    end
+    return tables.join(essential, optional)
+end
+
 --- Returns the group's resources in start order. Raises an error for an invalid or contradictory one.
 ---@param layers table[]  the key `resources` of each policy, the base first
 ---@param find_module fun(name: string): any  loads a public module or the administrator's; nil if there is none
@@ -124,7 +134,7 @@ function resource_merge.build(layers, find_module)
         end
         add_resources(list, added, elements)
     end
-    return list
+    return put_optional_last(list)
 end
 
 return resource_merge

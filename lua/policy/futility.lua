@@ -169,8 +169,8 @@ function futility.track_outages(list)
 end
 
 local function has_broken_service(list, node)
-    for i in ipairs(list.judged) do
-        if list:is_broken(node, i) then
+    for i, r in ipairs(list.judged) do
+        if not r.optional and list:is_broken(node, i) then
             return true
         end
     end

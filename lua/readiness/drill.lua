@@ -67,12 +67,24 @@ end
 -- ---- Files ---------------------------------------------------------------------------------------
 
 local function is_working(list, node)
-    for i in ipairs(list.judged) do
-        if list:get_condition(node, i) ~= "working" then
+    for i, r in ipairs(list.judged) do
+        if not r.optional and list:get_condition(node, i) ~= "working" then
             return false
         end
     end
-    return node.state == "Active" and not list.host.operation_on(node)
+    local operation = list.host.operation_on(node)
+    return node.state == "Active" and (not operation or operation == "optional")
+end
+
+---@param list ResourceList
+---@param part { name: string }
+---@return boolean
+local function is_optional(list, part)
+    local function has_name(r)
+        return part.name == r.unit or part.name == (r.unit or "") .. ".service" or part.name == r.kind .. " " .. r.name
+    end
+    local r = tables.find(list, has_name)
+    return r ~= nil and r.optional == true
 end
 
 -- Restarts the units and containers as an administrator would, for whom the engine waits. So the disks stay mounted.
@@ -88,7 +100,7 @@ local function restart_parts(self, node, seconds)
             local command = part.restart or remote.as_root { "systemctl", "try-restart", "--", part.name }
             local result = node:exec { command = command, timeout = math.max(ends - now(), 1) }
             list:invalidate_status(node)
-            if not result.ok then
+            if not (result.ok or is_optional(list, part)) then
                 return false, ("the restart of %s has failed: %s"):format(part.name, remote.format_error(result))
             end
         end

@@ -54,7 +54,7 @@ function New:restore(saved, before, today)
         if counterpart then
             place = i
             self.by_name[r.name] = saved[before[counterpart].name]
-        elseif not has_removal_after[place] then
+        elseif not has_removal_after[place] and not self.record.list[i].optional then
             self.by_name[r.name] = true
         end
     end
@@ -93,12 +93,12 @@ end
 ---@return boolean
 function New:is_dispensable(i)
     local list = self.record.list
-    for later = i, #list do
+    for later = i, list.essential do
         if not self.by_name[list[later].name] then
             return false
         end
     end
-    return i > 1
+    return i > 1 and i <= list.essential
 end
 
 --- Returns why the last start of resource `i` has failed, if it is new.

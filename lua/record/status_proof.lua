@@ -174,7 +174,7 @@ function Proof:find_unseen(node)
         return nil
     end
     local operation = self.record.list.host.operation_on(node)
-    local is_starting = operation == "start" or operation == "repair"
+    local is_starting = operation == "start" or operation == "repair" or operation == "optional"
     local starts = self.starts[node.name]
     for _, name in ipairs(tables.list_keys(starts)) do
         if not is_starting and self.tentative[node][name] then

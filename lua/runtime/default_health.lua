@@ -12,7 +12,7 @@ local IS_UNDECIDED = tables.to_set { "waiting", "starting", "suspect" }
 
 -- Returns the probes of the node itself. Such a probe makes a node unhealthy if it fails there, but not on all nodes.
 local function list_node_probes(list)
-    local has_other_use = tables.to_set(tables.join(list.own, list.required, { list.login }))
+    local has_other_use = tables.to_set(tables.join(list.own, list.optional_probes, list.required, { list.login }))
     local names = {}
     for name, p in pairs(list.probes) do
         if not has_other_use[name] and not p.warn_only and p.role ~= "uplink" then
@@ -59,7 +59,9 @@ local function add_resources(list, node, spec)
     local failed, undecided
     for i, r in ipairs(list.judged) do
         local condition, row = list:get_condition(node, i)
-        if IS_UNDECIDED[condition] and row ~= "outage" then
+        if r.optional then
+            condition = "idle"
+        elseif IS_UNDECIDED[condition] and row ~= "outage" then
             undecided = undecided or i
         elseif r.is_required or node.owns_group then
             add_resource_probes(list, node, r, condition == "working" or condition == "pending", spec)

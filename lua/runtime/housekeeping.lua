@@ -23,7 +23,8 @@ end
 
 local function is_idle(list, node)
     local is_target = node.state == "FailingOver" or node.state == "FailingBack"
-    return not is_target and not list.host.operation_on(node)
+    local operation = list.host.operation_on(node)
+    return not is_target and (not operation or operation == "optional")
 end
 
 local function read_shutdown_notes(list, node)

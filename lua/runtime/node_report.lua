@@ -17,7 +17,7 @@ local NODE_LINE_EVERY = 60 -- seconds between two checks of Baton's files, if a 
 --- The statuses of `list.judged`. core/engine/policy/definition/resources.c reads the fields by name.
 ---@class NodeStatus: { [integer]: ResourceStatus }
 ---@field runs boolean?      true: a resource runs; false: all are stopped; nil: unknown
----@field whole boolean      all resources run
+---@field whole boolean      all resources run, apart from optional ones
 ---@field fraction number?   the share of the single-node resources that are running, from 0 to 1
 ---@field detail string
 ---@field serial integer     a report with the same number differs only in `began`
@@ -95,7 +95,8 @@ local function find_new_addresses(list, node, report)
     end
     local missing = {}
     local serves = false
-    for i, r in ipairs(list) do
+    for i = 1, list.essential do
+        local r = list[i]
         if r.address and report[i].state == "stopped" then
             table.insert(missing, i)
         elseif report[i].state ~= "running" then
@@ -161,7 +162,9 @@ local function mark_added(list, node, report)
         local is_rescued = (is_present or (serves and state == "stopped")) and record.new:is_dispensable(i)
         local has_failed = is_new and record.new:get_failure(i)
         if state == "running" and not has_failed then
-            serves = serves or r.exclusive
+            serves = serves or (r.exclusive and not r.optional)
+            report[i].added = report[i].awaits_move
+        elseif r.optional then
             report[i].added = report[i].awaits_move
         elseif is_new or is_rescued or (state == "stopped" and added[i]) then
             table.insert(missing, i)
@@ -172,6 +175,18 @@ local function mark_added(list, node, report)
     for _, i in ipairs(missing) do
         if record.new:is_dispensable(i) or (serves and not has_gap) then
             report[i] = make_added_status(list, node, i, report[i])
+        end
+    end
+end
+
+-- An optional resource starts only on the node that has its local data.
+local function mark_left_data(list, node, report)
+    local left = list:get_start_record().observations.seen.optional_data or {}
+    for i = list.essential + 1, #list do
+        local data = left[list[i].name]
+        if data and data.node ~= node.name and report[i].state == "stopped" then
+            report[i] = tables.fill({ unready = true, detail = ("its data is on %s: %s"):format(data.node, data.text) },
+                report[i])
         end
     end
 end
@@ -197,7 +212,7 @@ local function count_running(list, report)
     report.whole = true
     for i, r in ipairs(list) do
         local state = report[i].state
-        if state ~= "running" and not report[i].added then
+        if state ~= "running" and not report[i].added and not r.optional then
             report.whole = false
         end
         if r.exclusive then
@@ -265,7 +280,8 @@ local function is_repeatable(list, node, report)
     local has_changing_field = report.age or #report.unproven_probes > 0 or next(list.added[node])
     local record = list:get_start_record()
     local awaits_proof = not record.new:is_empty() or record.status_proof:has_open_start(node)
-    return report.shows_watcher and not has_changing_field and not awaits_proof
+    local has_left_data = next(record.observations.seen.optional_data or {}) ~= nil
+    return report.shows_watcher and not has_changing_field and not awaits_proof and not has_left_data
 end
 
 -- An instance outside its unit counts as seen, because the check of its port shows when it ends.
@@ -310,6 +326,7 @@ local function build_report(list, node, statuses, old, periodic, began)
     track_starts(list, node, statuses)
     find_new_addresses(list, node, report)
     mark_added(list, node, report)
+    mark_left_data(list, node, report)
     count_running(list, report)
     report.detail = describe(list, report)
     report.age = find_cache_age(list, statuses)

@@ -43,7 +43,7 @@ local function explain_resource_fault(list, node)
     return nil
 end
 
--- Returns a remediation that stops the active node's resources back to the first broken one, and starts them again.
+-- Returns a remediation that restarts the active node's first broken resource, and the later ones that need it.
 local function make_restart(list, spec)
     local explain_own_fault = default_health.make_fault_finder(list)
     local function is_due(node)
@@ -77,7 +77,7 @@ end
 -- Returns the index of the first newly configured resource from `first` on that can now be started, or nil.
 local function find_added(list, node, first)
     local record = list:get_start_record()
-    for i = first, #list do
+    for i = first, list.essential do
         local is_added = list.added[node][i] or record.new:contains(list[i].name)
         local is_pending = list:get_condition(node, i) == "pending" and is_added
         local awaits_move = record.old[node] and not record.old[node]:is_recorded(i)
@@ -89,8 +89,8 @@ local function find_added(list, node, first)
 end
 
 local function has_failed_resource(list, node)
-    for i in ipairs(list.judged) do
-        if list:get_condition(node, i) == "failed" then
+    for i, r in ipairs(list.judged) do
+        if not r.optional and list:get_condition(node, i) == "failed" then
             return true
         end
     end
@@ -170,7 +170,7 @@ function BUILTIN.restart(list, given, items)
         list.restarts_services = spec.attempts > 0
         table.insert(items, service_repairs.make_restart(list, spec))
     end
-    if list:has_data_writer() then
+    if tables.find(list, function(r) return not (r.address or r.optional) end) then
         table.insert(items, make_restart(list, spec))
     end
     if spec.attempts == 0 then

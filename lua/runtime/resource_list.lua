@@ -48,6 +48,8 @@ local SERVICE_RESTART = 30 -- seconds for the restart of a required service, wit
 
 ---@class ResourceList: { [integer]: Resource }
 ---@field judged JudgedResource[]      the resources, and then the required services
+---@field essential integer            the number of resources that are not optional; they come first
+---@field optional_probes string[]     the names of the other resources' probes
 ---@field probes table<string, Probe>  all probes of the policy
 ---@field clients? string             the name of the probe that has the role "clients"
 ---@field shares string[]             the names of the required probes of a share
@@ -102,9 +104,14 @@ local function validate(list)
             addresses = addresses + 1
         end
         require_matching_system(r)
+        if r.optional and (r.disk or r.address) then
+            error(("%s can't be optional, because the other resources would start without it"):format(r.name), 0)
+        end
     end
     if #list == 0 then
         error("resources is empty: a group needs at least one, in <resources> or in its policy", 0)
+    elseif list[1].optional then
+        error("all resources are optional: a group needs at least one that is not", 0)
     elseif addresses > ADDRESSES_MAX or #list - addresses > OTHERS_MAX then
         error(("a group can have %d addresses and %d other resources; this one has %d and %d")
             :format(ADDRESSES_MAX, OTHERS_MAX, addresses, #list - addresses), 0)
@@ -123,7 +130,10 @@ function resource_list.new(list, host)
         list.added[node] = {}
         list.cache[node] = { valid_since = -math.huge, changed_at = -math.huge }
     end
-    for _, r in ipairs(list) do
+    for i, r in ipairs(list) do
+        if not r.optional then
+            list.essential = i
+        end
         local unit = r.unit or r.name
         list.names[r.name] = true
         list.names[unit] = true
@@ -286,14 +296,16 @@ function List:is_broken(node, i)
 end
 
 --- Returns why the resource or required service needs a restart, or nil. One that is broken does. One that runs does if
---- its probes have failed, unless the policy still calls its node healthy.
+--- its probes have failed, unless the policy still calls its node healthy. The engine restarts the optional ones.
 ---@param node Node
 ---@param i integer
 ---@param explain_probes fun(list: ResourceList, node: Node, i: integer): string?, string?  judges those probes
 ---@return string? why
 ---@return string? obstacle  from `explain_probes`: why a restart would not cure them
 function List:explain_restart(node, i, explain_probes)
-    if self:is_broken(node, i) then
+    if self.judged[i].optional then
+        return nil
+    elseif self:is_broken(node, i) then
         return self:explain_condition(node, i)
     end
     local is_excused = self.has_own_health and node.healthy == true
@@ -303,14 +315,14 @@ function List:explain_restart(node, i, explain_probes)
     return explain_probes(self, node, i)
 end
 
---- Returns the index of the first resource that List:is_broken, and the reason; or nil.
+--- Returns the index of the first essential resource that List:is_broken, and the reason; or nil.
 ---@param node Node
 ---@param addresses? boolean  true: consider only addresses; false: only other resources; nil: all
 ---@return integer?, string?
 function List:find_broken_resource(node, addresses)
     for i, r in ipairs(self) do
         local is_wanted = addresses == nil or addresses == (r.address == true)
-        if is_wanted and self:is_broken(node, i) then
+        if is_wanted and not r.optional and self:is_broken(node, i) then
             return i, self:explain_condition(node, i)
         end
     end
@@ -332,7 +344,7 @@ end
 function List:explain_unstartable_resource(node)
     for i, r in ipairs(self) do
         local _, obstacle = self.host.get_report(node, i)
-        if obstacle and not self:get_start_record().new:is_dispensable(i) then
+        if obstacle and not r.optional and not self:get_start_record().new:is_dispensable(i) then
             return ("%s can't be started: %s"):format(r.name, obstacle)
         end
     end

@@ -122,7 +122,7 @@ end
 --- Stops one resource, and waits until it is proven stopped. Parameters and results are those of resource_steps.start.
 function resource_steps.stop(list, i, node, timeout)
     local operation = list.host.operation_on(node)
-    local is_restart = operation == "start" or operation == "repair"
+    local is_restart = operation == "start" or operation == "repair" or operation == "optional"
     local stop = is_restart and resource.recycle or resource.stop
     if not list[i].address and not list[i].disk then
         reset_dead_connections(list, node)

@@ -26,12 +26,14 @@ local function find_failing_probe(list, i, node)
     return tables.find(list.judged[i].probe_names, function(name) return node[name].last == "failed" end)
 end
 
--- A hung service may not react to its stop either. Its kill and start must still fit into the restart's deadline.
+-- A hung service, or what a crashed one has left, may not react to its stop either. The kill and the start must still
+-- fit into the restart's deadline.
 local function restart_service(list, i, node)
     local r = list.judged[i].original
     local failing = find_failing_probe(list, i, node)
     local stopped = r
-    if failing and node[failing].latency >= replies.HANG then
+    local hangs = failing and node[failing].latency >= replies.HANG
+    if hangs or list:get_state(node, i) == "failed" then
         stopped = tables.fill({ stop_timeout = r.stop_timeout or list.judged[i].restart_deadline / 3 }, r)
     end
     local done, why = resource.stop(stopped, node)

@@ -18,7 +18,7 @@ local BOUNCE_WAIT     = 4   -- seconds for which a start bears a refusal of the 
 -- By node: the SMTP probe whose mail was still refused when the start went on to the next resource.
 local postponed = {} ---@type table<Node, { name: string, index: integer }>
 
--- Returns the probes that a start waits for. Probes of a floating address wait for the last address.
+-- Returns the probes that a start waits for. Probes of a floating address wait for the last address that is missing.
 local function list_names(list, index, node)
     local names = {}
     if list.judged[index].is_required then
@@ -31,7 +31,7 @@ local function list_names(list, index, node)
     end
     local last_address = 0
     for i, r in ipairs(list) do
-        if r.address then
+        if r.address and (i <= index or list:get_state(node, i) ~= "running") then
             last_address = i
         end
     end
@@ -46,7 +46,8 @@ local function list_names(list, index, node)
             end
         end
     end
-    if index == #list and list.clients then
+    local has_spared_service = select(5, list.host.operation_on(node)) -- It may need a restart before clients are served.
+    if index == list.essential and list.clients and not has_spared_service then
         table.insert(names, list.clients)
     end
     return names

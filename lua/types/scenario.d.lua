@@ -418,7 +418,28 @@ function blind_status(node, service) end
 ---@return ScenarioAction
 function lose_backend(node, service) end
 
---- Ends `lose_backend`.
+--- Makes a service answer with errors while the service `other` does not work on that node.
+---@param node string
+---@param service string
+---@param other string
+---@return ScenarioAction
+function need_service(node, service, other) end
+
+--- Like `need_service`. After a restart of `other`, the errors last until the service restarts too.
+---@param node string
+---@param service string
+---@param other string
+---@return ScenarioAction
+function connect_once(node, service, other) end
+
+--- Like `need_service`. A stop of `other` also stops the service.
+---@param node string
+---@param service string
+---@param other string
+---@return ScenarioAction
+function require_unit(node, service, other) end
+
+--- Ends `lose_backend`, `need_service` and their like.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction

@@ -26,6 +26,7 @@ enum group_event_kind : uint8_t {
     GROUP_EV_DRILL,         /* a drill was planned, began or ended; only recorded */
     GROUP_EV_HOOK,          /* a hook has failed, or works again; only journalled */
     GROUP_EV_START_RECORD,  /* the saved resource start commands changed; only journalled */
+    GROUP_EV_RELOAD,        /* group_set_rules comes next, so work in the background must end */
 };
 
 enum group_command : uint8_t {

@@ -133,6 +133,8 @@ bool group_awaits_cure(const struct group *group, int node);
 
 /* Returns a bit set of the probes that have failed on `node`. */
 uint32_t group_failed_probes(const struct group *group, int node);
+/* Returns true if an optional resource is being started, or is due for that. */
+bool group_is_starting_optional(const struct group *group);
 /* Returns true if the probe's results on some node include a pass. */
 bool group_has_probe_passed(const struct group *group, int probe);
 /* Returns a probe that has found the node's service full, or -1. */

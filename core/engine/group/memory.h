@@ -24,12 +24,14 @@
 #define GROUP_NOTE_REPAIRED    "repaired"         /* the node is no longer unrepaired */
 
 /* The tries for one fault. The values are `probes` and `pauses` of struct group_tries. */
-#define GROUP_NOTE_TRY_RESTART "try-restart"
-#define GROUP_NOTE_TRY_MOVE    "try-move"
-#define GROUP_NOTE_TRIES_END   "tries-end"
+#define GROUP_NOTE_TRY_RESTART  "try-restart"
+#define GROUP_NOTE_TRY_MOVE     "try-move"
+#define GROUP_NOTE_TRIES_END    "tries-end"
 
-#define GROUP_NOTE_WORK        "work"     /* Baton waits for somebody's work on the service */
-#define GROUP_NOTE_WORK_END    "work-end" /* that wait has ended */
+#define GROUP_NOTE_OPTIONAL     "optional-failed" /* an optional resource has failed */
+#define GROUP_NOTE_OPTIONAL_END "optional-works"  /* it has worked for a while since */
+#define GROUP_NOTE_WORK         "work"     /* Baton waits for somebody's work on the service */
+#define GROUP_NOTE_WORK_END     "work-end" /* that wait has ended */
 
 /* Names the journal record that saves the resources' start commands (start_record.lua). */
 #define GROUP_NOTE_START_RECORD "start-record"

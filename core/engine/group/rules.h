@@ -23,6 +23,7 @@
 #define GROUP_HOOKS_MS        GROUP_DAY_MS /* of awaited hooks; <hooks deadline> limits each one */
 #define GROUP_START_PERIOD_MS 60000        /* the shortest default of `start_period` */
 #define GROUP_HOT_WAIT_MS     30000        /* the longest wait beside a healthy hot standby */
+#define GROUP_RECONNECT_MS    2000         /* for a service to find its restarted backend again */
 #define GROUP_NOBODY          (-1)
 #define GROUP_NEVER_MS        INT64_MAX
 #define GROUP_ALERTS_MAX      1024                        /* maximum number of open alarms */
@@ -82,6 +83,7 @@ struct group_probe_rules {
     bool needed;        /* a requirement: the service can't be started while the probe fails */
     bool custom;        /* not built in: its port, URL, command or function may be mistyped */
     bool only_warns;    /* the probe has no bearing on the health */
+    bool optional;      /* the probe judges only an optional resource */
     bool seldom;        /* the probe runs so rarely that no decision waits for it */
     bool warms_up;      /* the probe gets `start_period_ms` to pass after a start of the service */
     int64_t
@@ -144,6 +146,7 @@ struct group_resource_rules {
     bool address;     /* a floating address, which is restored without a service restart */
     bool disk;        /* a file system or volume */
     bool exclusive;   /* must never run on two nodes; only such resources block a takeover */
+    bool optional;    /* the service works without it; such resources end the list */
     bool stops_first; /* stopped before all other resources, regardless of list order */
 };
 
@@ -181,10 +184,21 @@ static inline int group_count_judged(const struct group_rules *rules)
     return rules->n_resources + rules->n_required;
 }
 
-/* Returns true if the service runs on all nodes, and only addresses move. */
+/* Returns the number of resources that are not optional. They come first. */
+static inline int group_count_essential(const struct group_rules *rules)
+{
+    int count = rules->n_resources;
+
+    while (count > 0 && rules->resource[count - 1].optional) {
+        count--;
+    }
+    return count;
+}
+
+/* Returns true if the service runs on all nodes, and of its parts only addresses move. */
 static inline bool group_has_hot_standby(const struct group_rules *rules)
 {
-    for (int i = 0; i < rules->n_resources; i++) {
+    for (int i = 0; i < group_count_essential(rules); i++) {
         if (!rules->resource[i].address) {
             return false;
         }

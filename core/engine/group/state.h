@@ -92,12 +92,22 @@ struct group_status {
 
 #define GROUP_CRASH_LOOP  3 /* this many automatic restarts within two minutes are a crash loop */
 
+/* The failures of an optional resource on the owner (optional.c). */
+struct group_optional {
+    bool has_run;     /* it has worked, and neither Baton nor an upgrade has stopped it since */
+    int tries;        /* starts since it has last worked for long */
+    int64_t next_ms;  /* the end of the pause after the last try; 0: none is to be judged */
+    int64_t works_ms; /* since when it works; 0: not since its last failure */
+    char why[GROUP_TEXT_MAX]; /* of the failure, until it has worked for a while; "": none */
+};
+
 /* One resource on one node. The last state is kept while the node is unreachable. */
 struct group_resource {
     struct group_resource_status status;
     int64_t restart_ms[GROUP_CRASH_LOOP]; /* times of the last automatic restarts, oldest first */
     struct condition_result condition;
     struct condition_history history;
+    struct group_optional optional;
 };
 
 struct group_fsm {
@@ -162,7 +172,7 @@ struct group_node_status {
     uint32_t version;          /* rises when a resource's state or condition changes */
     bool is_current;           /* the last status check was answered, and still counts */
     enum group_answer running; /* YES: an exclusive resource is not stopped; UNSURE: no status */
-    bool whole;                /* all resources are running, as far as is known */
+    bool whole;                /* all but the optional resources run, as far as is known */
     bool has_other_data;       /* as in struct group_status */
     bool has_share;            /* the node writes to a share that a stop must sync */
     bool shutting_down;        /* the node has stopped all resources for its shutdown */
@@ -340,6 +350,13 @@ struct group_storage_check {
     int64_t ended_ms;         /* 0: no check has ended */
 };
 
+/* What an operation does with a resource that may be running (restart.c). */
+enum group_restart : uint8_t {
+    GROUP_RESTART_NO = 0,
+    GROUP_RESTART_YES,
+    GROUP_RESTART_SPARED, /* only if the recheck shows that it has not survived the others' */
+};
+
 struct group_operation {
     const struct decision_row *row; /* NULL: no operation is in progress */
     int node;
@@ -348,6 +365,8 @@ struct group_operation {
     bool was_whole;         /* all resources were running when the operation began */
     bool had_failure;       /* a resource had failed by then */
     uint32_t failed_probes; /* bit set of the probes that had failed by then */
+    int optional;           /* the resource of DECISION_START_OPTIONAL */
+    enum group_restart restart[GROUP_RESOURCES_MAX];
     int count, cursor;
     struct {
         uint8_t kind, node, action;
@@ -502,7 +521,8 @@ struct group {
     struct group_repair repair;
     struct group_operation operation;
     struct group_move move;
-    bool move_ended; /* a move ended in the last call of group_process_event */
+    bool awaits_rules; /* a reload is about to replace the rules */
+    bool move_ended;   /* a move ended in the last call of group_process_event */
     int steps_max;
     int64_t move_id, seq, recorded_seq;
     int n_moves;

@@ -92,9 +92,10 @@ static int find_busy_resource(const struct controller *controller, int node)
 
     for (int i = 0; i < group_count_judged(&group->rules); i++) {
         enum group_resource_state state = group_summarize_resource(group, node, i);
+        bool is_busy = state == GROUP_RESOURCE_STARTING || state == GROUP_RESOURCE_STOPPING ||
+                       state == GROUP_RESOURCE_WAITING;
 
-        if (state == GROUP_RESOURCE_STARTING || state == GROUP_RESOURCE_STOPPING ||
-            state == GROUP_RESOURCE_WAITING) {
+        if (is_busy && !group->rules.resource[i].optional) {
             return i;
         }
     }

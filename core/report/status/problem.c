@@ -99,6 +99,7 @@ json_t *problem_list(const json_t *group)
         problem_find_lost_standbys(group, problems);
         problem_find_maintenance(group, problems);
         problem_find_mail(group, problems);
+        problem_find_optional(group, problems);
         problem_find_risks(group, problems);
     }
     return problems;

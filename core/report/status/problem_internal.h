@@ -45,6 +45,7 @@ void problem_find_active_findings(const json_t *group, json_t *problems);
 void problem_find_unobserved(const json_t *group, json_t *problems);
 void problem_find_lost_standbys(const json_t *group, json_t *problems);
 void problem_find_maintenance(const json_t *group, json_t *problems);
+void problem_find_optional(const json_t *group, json_t *problems);
 void problem_find_risks(const json_t *group, json_t *problems);
 void problem_find_mail(const json_t *group, json_t *problems);
 

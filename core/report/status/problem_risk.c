@@ -251,9 +251,9 @@ static bool has_tolerated_failure(const json_t *node, const json_t *probe, const
         member_equals(probe, "role", "fence") || member_equals(probe, "role", "watcher") ||
         member_equals(probe, "role", "lease") || member_equals(probe, "role", "power");
 
-    return member_is_true(probe, "warn_only") && member_equals(probe, "status", "fail") &&
-           !member_is_true(probe, "resting") && !is_of_fence && !is_said &&
-           !member_equals(node, "status", "unknown");
+    return member_is_true(probe, "warn_only") && !member_is_true(probe, "optional") &&
+           member_equals(probe, "status", "fail") && !member_is_true(probe, "resting") &&
+           !is_of_fence && !is_said && !member_equals(node, "status", "unknown");
 }
 
 /* Finds probes that warn, and those that would never notice a fault, as with a mistyped command. */

@@ -178,6 +178,23 @@ static void add_maintenance_keys(json_t *object, const struct group_node *node, 
     }
 }
 
+static json_t *optional_to_json(const struct moment *moment, const struct group_resource *resource)
+{
+    const struct group_optional *optional = &resource->optional;
+    json_t *object = json_object();
+
+    if (optional->why[0] != '\0') {
+        set_string(object, "failure", optional->why);
+    }
+    if (optional->works_ms == 0 && optional->next_ms > moment->now_ms) {
+        set_duration(object, "next_try_in_ms", optional->next_ms - moment->now_ms);
+    }
+    if (resource->status.unready) {
+        set_member(object, "unstartable", json_true());
+    }
+    return object;
+}
+
 /* Returns the node's resources or required services from index `first` up to `end`. */
 static json_t *resources_to_json(
     const struct moment *moment, const struct controller *controller, int node, int first, int end)
@@ -209,6 +226,9 @@ static json_t *resources_to_json(
         }
         if (resource->status.added && resource->status.crashed) {
             set_member(object, "never_worked", json_true());
+        }
+        if (rules->resource[i].optional) {
+            set_member(object, "optional", optional_to_json(moment, resource));
         }
         if (resource->status.outside && resource->status.state != GROUP_RESOURCE_STOPPED) {
             set_member(object, "outside", json_true());
@@ -347,6 +367,9 @@ static json_t *node_to_json(
         set_member(probe, "tests", probe_text_to_json(controller_policy(controller), i));
         if (table->probe[i].warn_only) {
             set_boolean(probe, "warn_only", true);
+        }
+        if (table->rules.probe[i].optional) {
+            set_boolean(probe, "optional", true);
         }
         if (index == group->owner && gets_redirect(controller, &node->health.probe[i], i)) {
             set_boolean(probe, "redirected", true);

@@ -60,6 +60,9 @@ static const struct fault_spec story_specs[] = {
     {SIM_OVERLOAD, 0},
     {SIM_SLOW_DISK, 15},
     {SIM_SLOW_SHARE, 15},
+    {SIM_NEED_SERVICE, 0},
+    {SIM_CONNECT_ONCE, 0},
+    {SIM_REQUIRE_UNIT, 0},
 };
 
 #define POWER   ".power"   /* marks the effect names of power fencing, as in "server01.power.off" */
@@ -161,6 +164,30 @@ static void add_node_faults(
     }
 }
 
+/* Lets each service of the group need the one that starts before it. */
+static void add_need_faults(
+    struct fault_list *fault_list, const struct sim *sim, const struct fault_spec *spec)
+{
+    struct scenario_action action;
+
+    init_fault_action(&action, spec);
+    for (int i = 0; i < sim->n_nodes; i++) {
+        action.fault.place = SIM_NODE + i;
+        action.fault.what[0] = '\0';
+        for (int j = 0; j < sim->node[i].n_resources; j++) {
+            const char *name = sim->node[i].resource[j].name;
+
+            if (strncmp(name, "service:", 8) == 0 && sim_is_resource_movable(sim, name)) {
+                memcpy(action.fault.needed, action.fault.what, sizeof action.fault.needed);
+                snprintf(action.fault.what, sizeof action.fault.what, "%s", name + 8);
+                if (action.fault.needed[0] != '\0') {
+                    add_action(fault_list, &action, false);
+                }
+            }
+        }
+    }
+}
+
 static void add_link(
     struct fault_list *fault_list, const struct fault_spec *spec, int place, int other,
     bool one_way)
@@ -248,6 +275,9 @@ static void add_faults_of_kind(
                 add_command_fault(fault_list, sim, spec, player->effect[i]);
             }
         }
+        break;
+    case SIM_SHAPE_SERVICES:
+        add_need_faults(fault_list, sim, spec);
         break;
     case SIM_SHAPE_SHARE:
         if (site->share == NULL) {

@@ -102,6 +102,7 @@ struct promise {
     struct period possible;  /* the client is not served, and the service can be had */
     struct period owed;      /* the service is down, and can be had */
     struct period outside;   /* the controller has no link to the clients' network */
+    struct period lacks_optional; /* the owner serves, and could run an optional resource too */
     struct period all_silent, no_share, stopped;
     bool is_rolled_back; /* the pool's store was restored from a backup */
     int failed_node;     /* the owner whose fault has begun the last outage, or GROUP_NOBODY */

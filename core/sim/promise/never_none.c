@@ -1,10 +1,11 @@
 /* Never none: while the service is down and can be had, Baton does not wait idly. */
 #include "internal.h"
 
-#define RECOVERY_MS (2 * MINUTE_MS)  /* after the share has returned to all nodes */
-#define BAD_LINK_MS (10 * MINUTE_MS) /* the limit of that price */
-#define HOT_WAIT_MS 30000            /* beside a hot standby */
-#define SLACK_MS    15000            /* for the checks that precede an action */
+#define RECOVERY_MS       (2 * MINUTE_MS)  /* after the share has returned to all nodes */
+#define BAD_LINK_MS       (10 * MINUTE_MS) /* the limit of that price */
+#define HOT_WAIT_MS       30000            /* beside a hot standby */
+#define OPTIONAL_PAUSE_MS (15 * MINUTE_MS)
+#define SLACK_MS          15000 /* for the checks that precede an action */
 
 /* Returns a node on which the service could be had for the last `ms`, or GROUP_NOBODY. */
 static int find_candidate(const struct promise *p, int64_t ms)
@@ -191,13 +192,24 @@ static bool has_bad_link(const struct promise *p)
     return false;
 }
 
+/* True for a step that Baton runs on an optional resource alone. It does nothing for the service.
+ */
+static bool is_optional_step(const struct promise *p)
+{
+    const struct promise_step *step = &p->status.step;
+    bool has_resource = step->kind == GROUP_STEP_START || step->kind == GROUP_STEP_STOP;
+
+    return has_resource && p->status.move.kind == GROUP_MOVE_NONE &&
+           p->policy.rules.resource[step->action].optional;
+}
+
 /* True while a step runs that has not outlasted all timeouts. check_long_start limits a start. */
 static bool is_acting(const struct promise *p)
 {
     const struct promise_step *step = &p->status.step;
     bool is_in_time = p->sim->now_ms < step->began_ms + policy_max_move_ms(&p->policy);
 
-    return step->id != 0 && step->kind != GROUP_STEP_STATUS &&
+    return step->id != 0 && step->kind != GROUP_STEP_STATUS && !is_optional_step(p) &&
            (is_in_time || step->kind == GROUP_STEP_START);
 }
 
@@ -257,6 +269,30 @@ void never_none_check_second(struct promise *p)
             promise_break(
                 p, PROMISE_NEVER_TWO, "Baton leaves a second instance on %s", name_of(p, i));
         }
+    }
+}
+
+/* An optional resource is started too, at the latest after its longest pause. */
+static void check_optional(struct promise *p)
+{
+    int owner = p->status.owner;
+    bool is_due = owner != GROUP_NOBODY && p->leading.holds && p->served.holds &&
+                  p->status.wanted == GROUP_WANT_RUNNING && p->status.blocked == GROUP_BLOCKED_NONE;
+
+    for (int i = 0; is_due && i < p->sim->n_nodes; i++) {
+        const struct promise_node *n = &p->node[i];
+
+        if (i == owner) {
+            is_due = n->healthy.holds && n->can.lacks_optional && !n->can.has_unfit_optional;
+        } else {
+            is_due = n->reachable.holds && n->can.can_stop && !n->can.has_instance;
+        }
+    }
+    period_set(p, &p->lacks_optional, is_due);
+    if (has_lasted(p, p->lacks_optional, OPTIONAL_PAUSE_MS + IDLE_MS)) {
+        promise_break(
+            p, PROMISE_NEVER_NONE, "Baton does not start an optional resource on %s",
+            name_of(p, owner));
     }
 }
 
@@ -379,6 +415,7 @@ static void check_progress(struct promise *p)
 enum promise_cause never_none_check(struct promise *p)
 {
     track_guard(p);
+    check_optional(p);
     if (is_restarting(p)) {
         p->restart_ms = p->sim->now_ms;
     }

@@ -44,7 +44,7 @@ static bool ends_service(const struct promise *p, const struct promise_step *ste
         return promise_is_restart(p, step->action);
     }
     if (step->kind == GROUP_STEP_STOP) {
-        return !is_on_new_resource(p, step);
+        return !is_on_new_resource(p, step) && !p->policy.rules.resource[step->action].optional;
     }
     return step->kind == GROUP_STEP_FENCE;
 }

@@ -407,7 +407,7 @@ static bool is_outage_visible(const struct promise *p, bool by_any_check)
 /* The services that run on all nodes are requirements only if more than addresses move. */
 static bool lacks_requirement(const struct promise *p, int node)
 {
-    for (int i = 0; i < p->policy.rules.n_resources; i++) {
+    for (int i = 0; i < group_count_essential(&p->policy.rules); i++) {
         if (!p->policy.rules.resource[i].address && !p->node[node].can.has_services) {
             return true;
         }

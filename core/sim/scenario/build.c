@@ -153,6 +153,9 @@ void build_declare_resources(struct run *run, const struct policy *policy)
     for (int i = 0; i < table->rules.n_resources; i++) {
         declare_commands(run->sim, table->resource[i].sim_name);
         declare_movable(run->sim, table->resource[i].sim_name);
+        if (table->rules.resource[i].optional) {
+            sim_mark_optional(run->sim, table->resource[i].sim_name);
+        }
         address |= sim_is_address_resource(table->resource[i].sim_name);
     }
     if (floats && !address) {

@@ -86,6 +86,10 @@ static uint64_t hash_node(uint64_t hash, const struct group *g, int node, int64_
 
         hash = hash_mix(hash, (uint64_t)r->status.state << 8 | (uint64_t)r->condition.value);
         hash = hash_mix(hash, (uint64_t)r->history.down_reports << 1 | r->history.taken_down);
+        if (g->rules.resource[i].optional) {
+            hash = hash_mix(hash, (uint64_t)r->optional.tries << 1 | r->optional.has_run);
+            hash = hash_time_left(hash, now_ms, r->optional.next_ms);
+        }
         if (r->condition.due_ms != GROUP_NEVER_MS) {
             hash = hash_time_left(hash, now_ms, r->condition.due_ms);
         }

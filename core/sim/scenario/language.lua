@@ -284,6 +284,11 @@ local shapes = {
     { 2, 2, function(row, name, value)
         return set_fault_magnitude({ place = parse_host_name(name, row.name, 0) }, row, value)
     end },
+    { 3, 3, function(row, name, service, other)
+        return { place = parse_host_name(name, row.name, 0),
+            what = check_string(service, row.name, "a service", host.what_size),
+            needed = check_string(other, row.name, "a service", host.what_size) }
+    end },
 }
 
 local function new_action(kind, fields)

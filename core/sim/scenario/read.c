@@ -229,6 +229,7 @@ static void read_fault(lua_State *L, struct sim_fault *fault)
     READ_INT(fault, other);
     READ(fault, one_way, lua_toboolean);
     READ_TEXT(fault, what);
+    READ_TEXT(fault, needed);
     READ_INT(fault, times);
     READ_INT(fault, ms);
     READ(fault, value, lua_tonumber);

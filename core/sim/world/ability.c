@@ -183,9 +183,12 @@ static void assess_state(const struct sim *sim, int node, int index, struct abil
         moves && !sim_is_resource_stopped(r) && model_is_resource_exclusive(sim, r->name);
     a->hides_start |= moves && r->was_started && (r->loops || r->queue_ms > 0) &&
                       model_is_resource_exclusive(sim, r->name) && !was_ever_shown(sim, r->name);
+    a->runs_outside |= r->outside;
+    if (r->dispensable) {
+        return;
+    }
     a->is_upgraded |= is_locked && is_left_stopped(r);
     a->has_job |= a->is_upgraded || (r->job != SIM_JOB_NONE && r->job != SIM_JOB_LOOPING);
-    a->runs_outside |= r->outside;
     if (is_new(sim, r)) {
         return;
     }
@@ -218,6 +221,14 @@ static void assess_control(const struct sim *sim, const struct sim_resource *r, 
 
     if (resists && !sim_is_resource_stopped(r)) {
         a->can_stop = a->can_start = false;
+    }
+    if (r->dispensable) {
+        bool is_sound = !resists && !fails_to_start && !stays_broken && !r->status_hangs &&
+                        !r->status_is_blind && r->queue_ms + r->start_ms + r->stop_ms == 0;
+
+        a->has_unfit_optional |= !is_sound;
+        a->lacks_optional |= !r->up;
+        return;
     }
     if (fails_to_start || stays_broken || (needs_restart && !sim_is_managed(sim, r->name))) {
         a->can_start = false;

@@ -25,6 +25,8 @@ struct ability {
     bool accepts;      /* a service with a port responds, if only with an error */
     bool hangs;        /* a service accepts connections, and does not respond */
     int failed;        /* index of the first service that is down or responds with errors; or -1 */
+    bool lacks_optional;      /* an optional resource is down; the fields above ignore those */
+    bool has_unfit_optional;  /* one has a fault that a restart would not cure at once */
     int64_t restarted_ms;     /* when the service manager ends the job of a restart by hand, or 0 */
     int64_t restart_began_ms; /* when the latest unfinished one has begun */
     int64_t up_ms;            /* when a service has last come up */

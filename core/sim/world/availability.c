@@ -16,7 +16,7 @@ static bool has_required_resources(const struct sim *sim, int node)
     for (int i = 0; i < at->n_resources; i++) {
         const struct sim_resource *resource = &at->resource[i];
 
-        if (sim_is_service_resource(resource->name)) {
+        if (sim_is_essential_service(resource)) {
             if (!resource->up && !edit_model_is_optional(at, resource)) {
                 return false;
             }
@@ -61,7 +61,7 @@ bool sim_has_hung_service(const struct sim *sim, int node)
     for (int i = 0; i < sim->node[node].n_resources; i++) {
         const struct sim_resource *resource = &sim->node[node].resource[i];
 
-        if (resource->up && resource->hung) {
+        if (resource->up && resource->hung && !resource->dispensable) {
             return true;
         }
     }
@@ -120,7 +120,7 @@ static bool can_answer_client(const struct sim *sim, int node)
     const struct sim_node *at = &sim->node[node];
 
     for (int i = 0; i < at->n_resources; i++) {
-        if (sim_is_service_resource(at->resource[i].name) &&
+        if (sim_is_essential_service(&at->resource[i]) &&
             (at->resource[i].hung || sim_has_errors(&at->resource[i]) ||
              replica_is_suspended(sim, &at->resource[i]))) {
             return false;
@@ -321,6 +321,7 @@ void availability_refresh(struct sim *sim, enum serve_cause cause)
     bool client, changed;
     int running = availability_count_replaced(sim);
 
+    needs_update(sim);
     replica_update_connections(sim);
     sessions_update(sim, find_answering_node(sim));
     client = is_client_served(sim);

@@ -98,7 +98,7 @@ bool edit_model_is_optional(const struct sim_node *node, const struct sim_resour
     }
     for (const struct sim_resource *r = node->resource; r < node->resource + node->n_resources;
          r++) {
-        if (r != resource && sim_is_service_resource(r->name)) {
+        if (r != resource && sim_is_essential_service(r)) {
             has_other = true;
             runs_other |= r->up;
         }

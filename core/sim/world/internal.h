@@ -208,6 +208,14 @@ void edit_model_note_stop(struct sim *sim, const struct sim_resource *resource);
  * service or has none. The node then still counts as serving. */
 bool edit_model_is_optional(const struct sim_node *node, const struct sim_resource *resource);
 
+/* needs.c */
+void needs_apply_fault(
+    struct sim *sim, int node, struct sim_resource *resource, const struct sim_fault *fault);
+/* Gives errors to the services that lack the one which they need. */
+void needs_update(struct sim *sim);
+/* Stops the units that require this one, as systemd does with its stop. */
+void needs_stop_dependents(struct sim *sim, int node, const struct sim_resource *resource);
+
 /* ---- replica.c --------------------------------------------------------------------------- */
 
 /* True if the resource name denotes a replicated disk. */

@@ -233,6 +233,22 @@ void sim_add_movable_resource(struct sim *sim, const char *resource)
     availability_refresh(sim, SERVE_BY_START);
 }
 
+void sim_mark_optional(struct sim *sim, const char *resource)
+{
+    for (int i = 0; i < sim->n_nodes; i++) {
+        struct sim_resource *found = find_resource(&sim->node[i], resource);
+
+        if (found != nullptr) {
+            found->dispensable = true;
+        }
+    }
+}
+
+bool sim_is_essential_service(const struct sim_resource *resource)
+{
+    return sim_is_service_resource(resource->name) && !resource->dispensable;
+}
+
 void sim_set_initially_active(struct sim *sim, int node)
 {
     struct sim_node *at;

@@ -86,7 +86,7 @@ static bool serves_port(
     if (strcmp(resource->name, "service") == 0 || is_known_port(sim, resource->name, port)) {
         return true;
     }
-    return !is_addition(node, resource) && !is_port_used(sim, node, port);
+    return !is_addition(node, resource) && !resource->dispensable && !is_port_used(sim, node, port);
 }
 
 bool ports_is_service_broken(const struct sim *sim, int node, int port, bool *slow)

@@ -133,6 +133,9 @@ enum sim_fault_kind {
     SIM_RECOVER_SERVICE,
     SIM_LOSE_BACKEND, /* a service responds with errors; if it starts meanwhile, until its stop */
     SIM_RESTORE_BACKEND,
+    SIM_NEED_SERVICE,     /* the service answers with errors while another one does not work */
+    SIM_CONNECT_ONCE,     /* likewise, and after a restart of that one until its own restart */
+    SIM_REQUIRE_UNIT,     /* like SIM_NEED_SERVICE, and systemd stops it with the other */
     SIM_RESTART_SERVICE,  /* by a person; the port opens `ms` after the unit is active */
     SIM_UPGRADE_SERVICE,  /* a package manager stops a service, and runs for `ms` */
     SIM_FAIL_UNIT,        /* the unit has failed, and its processes keep running */
@@ -198,15 +201,16 @@ enum sim_fault_kind {
     SIM_RESTORE_STORE_LATE, /* etcd is back; leases that ran out meanwhile expire at once */
     SIM_ROLL_BACK_STORE,    /* etcd reverts to its state before ownership was last granted */
 };
-#define SIM_FAULTS          106
+#define SIM_FAULTS          109
 #define SIM_SLOW_SERVICE_MS 10000 /* typical delay if a name server is down */
 
 struct sim_fault {
     enum sim_fault_kind kind;
-    int place, other;        /* the fault's host, and a link's other end; SIM_NOWHERE if unused */
-    bool one_way;            /* link faults: only the direction from `place` to `other` */
-    char what[SIM_NAME_MAX]; /* the faulty resource or command; "" for all services */
-    int times;               /* number of commands that the fault affects; 0: all until lifted */
+    int place, other;          /* the fault's host, and a link's other end; SIM_NOWHERE if unused */
+    bool one_way;              /* link faults: only the direction from `place` to `other` */
+    char what[SIM_NAME_MAX];   /* the faulty resource or command; "" for all services */
+    char needed[SIM_NAME_MAX]; /* the second service of SIM_SHAPE_SERVICES */
+    int times;                 /* number of commands that the fault affects; 0: all until lifted */
     int64_t ms;
     double value;
 };
@@ -226,6 +230,7 @@ enum sim_shape {            /* the arguments that a fault takes in a scenario */
     SIM_SHAPE_ADDRESS,      /* fault of a floating address: steal_address(["fd00::100"]) */
     SIM_SHAPE_SERVICE_TIME, /* service fault with a duration: slow_start("server02", 45) */
     SIM_SHAPE_NODE_TIME,    /* node fault with a duration: slow_disk("server01", 15) */
+    SIM_SHAPE_SERVICES,     /* a tie between two services: need_service("server01", "shop", "db") */
 };
 
 struct sim_fault_definition {
@@ -296,7 +301,11 @@ struct sim_resource {
     bool slow, broken, jammed;    /* injected service faults, which last until they are lifted */
     bool refuses_mail, greylists; /* likewise */
     bool lacks_backend, missed_backend; /* now; and when the service started */
-    bool crashed;              /* down because of a fault; starts again when the fault is lifted */
+    int needed;               /* 1 + the index of a service that this one needs; 0: none */
+    enum sim_fault_kind need; /* how it needs that one */
+    bool lacks_needed;
+    bool dispensable; /* the configuration calls it optional, so clients are served without it */
+    bool crashed;     /* down because of a fault; starts again when the fault is lifted */
     bool keeps_up, keeps_down; /* injected faults: the stop fails, or the start fails */
     int64_t up_since_ms;       /* time when the resource last came up */
     enum sim_job job;
@@ -323,12 +332,14 @@ struct sim_resource {
     bool was_started; /* a start command has succeeded here */
     bool was_shown;   /* a status check here has shown that it runs or has failed */
 };
+/* True for a service without which clients are not served. */
+bool sim_is_essential_service(const struct sim_resource *resource);
 /* True if the resource has neither a process nor a job. */
 bool sim_is_resource_stopped(const struct sim_resource *resource);
 static inline bool sim_has_errors(const struct sim_resource *resource)
 {
     return resource->broken || resource->lacks_backend || resource->missed_backend ||
-           resource->warm_ms != 0 || resource->refuses_mail;
+           resource->lacks_needed || resource->warm_ms != 0 || resource->refuses_mail;
 }
 
 /* False for a replicated disk whose copy on this node is stale, or may be stale. */
@@ -653,6 +664,7 @@ void sim_refresh_availability(struct sim *sim);
  * the active node, and down after a boot. All other resources are up on every node that is on. Call
  * this before the first request; undeclared resources are created on first use. */
 void sim_add_movable_resource(struct sim *sim, const char *resource);
+void sim_mark_optional(struct sim *sim, const char *resource);
 /* Declares the port on which a resource listens (0: unknown), and whether the resource must never
  * run on two nodes. An undeclared resource is exclusive. */
 void sim_declare_resource(struct sim *sim, const char *resource, int port, bool exclusive);

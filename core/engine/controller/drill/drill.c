@@ -307,8 +307,11 @@ static void await_move_back(struct controller *c)
     if (drill_observe_is_busy(c) && stayed_ms < DRILL_BACK_MS) {
         return;
     }
-    if (stayed_ms >= DRILL_STAY_MS && why[0] == '\0' && is_active_node(g, d->state.away) &&
-        try_move_back(c, why, sizeof why)) {
+
+    bool awaits_optional = group_is_starting_optional(g) && stayed_ms < DRILL_BACK_MS / 2;
+
+    if (stayed_ms >= DRILL_STAY_MS && !awaits_optional && why[0] == '\0' &&
+        is_active_node(g, d->state.away) && try_move_back(c, why, sizeof why)) {
         return;
     }
     if (stayed_ms >= (d->state.fences ? DRILL_BOOT_MS : DRILL_BACK_MS)) {

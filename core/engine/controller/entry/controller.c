@@ -293,6 +293,11 @@ enum baton_err controller_reload_policy(
     struct controller *c = controller;
     enum baton_err err;
 
+    if (group_is_starting_optional(c->group)) {
+        struct group_event event = controller_make_event(c, GROUP_EV_RELOAD);
+
+        dispatch_fact(c, &event);
+    }
     policy = policy != NULL ? policy : c->policy;
     err = group_set_rules(c->group, &policy_definition(policy)->rules, error);
     if (err != BATON_OK) {

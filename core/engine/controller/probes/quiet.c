@@ -19,7 +19,8 @@ static bool is_node_calm(const struct controller *c, int node)
     for (int i = 0; i < group_count_judged(&g->rules); i++) {
         enum condition condition = n->status.resource[i].condition.value;
 
-        if (condition != CONDITION_WORKING && condition != CONDITION_IDLE) {
+        if (condition != CONDITION_WORKING && condition != CONDITION_IDLE &&
+            !g->rules.resource[i].optional) {
             return false;
         }
     }

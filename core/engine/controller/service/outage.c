@@ -81,8 +81,9 @@ static int find_down_resource(const struct group *g, int node)
         const struct group_resource_status *report = &status->resource[i].status;
         bool has_no_link = g->rules.resource[i].address && report->unready;
         bool runs = report->state == GROUP_RESOURCE_RUNNING && !report->lost_processes;
+        bool is_needed = !report->added && !g->rules.resource[i].optional;
 
-        if (!report->added && report->state != GROUP_RESOURCE_UNKNOWN && (has_no_link || !runs)) {
+        if (is_needed && report->state != GROUP_RESOURCE_UNKNOWN && (has_no_link || !runs)) {
             return i;
         }
     }
@@ -93,8 +94,8 @@ static bool runs_step(const struct group *g, int node, enum group_step_kind kind
 {
     const struct group_step_state *step = &g->operation.step;
 
-    return g->operation.row != NULL && step->kind == kind && step->node == node &&
-           step->status == GROUP_STEP_RUNNING;
+    return g->operation.row != NULL && group_is_busy(g) && step->kind == kind &&
+           step->node == node && step->status == GROUP_STEP_RUNNING;
 }
 
 /* Adds the sources that see a failure of the node now. Returns false if none does. */

@@ -367,7 +367,8 @@ static void assess_node(const struct controller *c, int node, struct controller_
         enum group_resource_state state = group_summarize_resource(g, node, i);
         bool is_in_order = state == GROUP_RESOURCE_RUNNING || state == GROUP_RESOURCE_PENDING;
 
-        if (!is_in_order && !has_started(&n->status.resource[i])) {
+        if (!is_in_order && !has_started(&n->status.resource[i]) &&
+            !g->rules.resource[i].optional) {
             explain_resource(c, i, service);
         }
     }

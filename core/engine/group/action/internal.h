@@ -6,6 +6,7 @@
  *
  *   operation.c   begins and ends an operation, and handles the results of its steps
  *   plan.c        chooses the steps of an operation
+ *   restart.c     chooses the resources that a repair restarts
  *   step.c        records, runs and retries one step
  *   owner.c       grants and releases the ownership of the group
  *   intent.c      keeps the requested move until it is fulfilled or cancelled
@@ -38,10 +39,33 @@ bool operation_judge(struct group *g, struct group_effects *fx);
 void plan_build(struct group *g, const struct situation_facts *facts);
 void plan_add_step(struct group_operation *op, enum group_step_kind kind, int node, int action);
 void plan_add_repair_steps(struct group *g);
+/* Replaces the finished steps by those that restart a spared resource. */
+void plan_restart_follower(struct group *g, int resource);
 /* Replaces the remaining steps of a stop by those that start the stopped resources again. */
 void plan_take_back_stops(struct group *g);
 /* Returns true if another node counts as stopped only by a status that is too old for a start. */
 bool plan_needs_status(const struct group *g, int node);
+
+/* restart.c, about the operation's node */
+struct restart_causes {
+    int first, last; /* the resources that may be at fault; `first` is n_resources if none is */
+};
+enum group_resource_state restart_get_state(const struct group *g, int resource);
+/* Returns true if the resource can be started while later resources in the list are running. */
+bool restart_is_independent(const struct group *g, int resource);
+/* Finds the first resource that must be stopped before a start. */
+struct restart_causes restart_find_broken(const struct group *g);
+/* Adds to `failed` the earlier resources that may cause its failure. Once a repair has not helped,
+ * the retries leave those alone. */
+struct restart_causes restart_find_causes(const struct group *g, int failed);
+/* If no resource is at fault, the policy wants the whole service restarted, unless the cause has
+ * passed since the repair began. */
+struct restart_causes restart_find_for_repair(const struct group *g);
+/* Fill the operation's `restart`: for these causes, and for an operator's restart. */
+void restart_choose(struct group *g, struct restart_causes causes);
+void restart_choose_ordered(struct group *g);
+/* Returns the first spared resource that the recheck has found stopped or failing, or -1. */
+int restart_find_follower(const struct group *g);
 
 /* step.c */
 /* Advances the operation's current step (journal, run, retry). Returns false if it has to wait. */

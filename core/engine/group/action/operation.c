@@ -49,12 +49,15 @@ void operation_begin(
     }
     *op = (struct group_operation){.row = row,
                                    .node = node,
+                                   .optional = optional_find_due(g),
                                    .began_ms = g->now_ms,
                                    .was_whole = g->node[node].status.whole,
                                    .had_failure = condition_find(g, node, CONDITION_FAILED) >= 0,
                                    .failed_probes = group_failed_probes(g, node)};
     if (row->operation == DECISION_START || (row->operation == DECISION_REPAIR && has_fault)) {
         standing_begin_attempt(g, node);
+    } else if (row->operation == DECISION_START_OPTIONAL) {
+        optional_count_try(g, op->optional);
     }
     plan_build(g, facts);
     assert(op->count > 0);
@@ -72,6 +75,9 @@ static void end_operation(struct group *g, struct group_effects *fx, bool done, 
 
     if (!progress_is_preemptible(g) && !g->shadow) {
         belief_set_failing(g, op->node, started && !n->status.whole);
+    }
+    if (progress_has_operation(g, DECISION_START_OPTIONAL)) {
+        optional_begin_pause(g, op->optional);
     }
     failures_pause_repair(g);
     op->row = NULL;
@@ -165,6 +171,8 @@ static void finish_operation(struct group *g, struct group_effects *fx, const ch
         fail_operation(g, fx, last);
     } else if (progress_has_operation(g, DECISION_FENCE)) {
         end_failed_fence(g, fx, last);
+    } else if (progress_has_operation(g, DECISION_START_OPTIONAL)) {
+        end_operation(g, fx, true, last);
     } else if (is_taken_back(g)) {
         recheck_begin(g, fx);
         operation_judge(g, fx);
@@ -257,6 +265,40 @@ static void handle_start_result(
     }
     failures_count_start(g, step->node);
     fail_operation(g, fx, why);
+}
+
+/* A failed step of an optional resource counts against neither the node nor the service. Only a
+ * stop goes on, with its kill. */
+static void handle_optional_failure(
+    struct group *g, struct group_effects *fx, enum group_outcome outcome, const char *why)
+{
+    const struct group_step_state *step = &g->operation.step;
+
+    if (outcome == GROUP_FAIL && step->kind == GROUP_STEP_STOP) {
+        SET_TEXT(g->operation.error, why);
+        return;
+    }
+    if (outcome == GROUP_FAIL) {
+        char words[GROUP_NAME_MAX], failure[GROUP_TEXT_MAX];
+
+        group_format_step(g, step->kind, step->action, words, sizeof words);
+        FORMAT_TEXT(failure, "\"%s\" failed: %s", words, step->detail);
+        belief_set_resource_state(g, step->node, step->action, GROUP_RESOURCE_FAILED, step->detail);
+        optional_note_failure(g, fx, step->action, failure);
+    }
+    end_operation(g, fx, false, why);
+}
+
+static void handle_resource_result(
+    struct group *g, struct group_effects *fx, enum group_outcome outcome, const char *why)
+{
+    if (outcome != GROUP_OK && progress_has_operation(g, DECISION_START_OPTIONAL)) {
+        handle_optional_failure(g, fx, outcome, why);
+    } else if (g->operation.step.kind == GROUP_STEP_START) {
+        handle_start_result(g, fx, outcome, why);
+    } else {
+        handle_stop_result(g, fx, outcome, why);
+    }
 }
 
 static void handle_failed_drain(struct group *g, struct group_effects *fx, const char *why)
@@ -450,6 +492,22 @@ static bool explain_failed_recheck(const struct group *g, char why[GROUP_TEXT_MA
     return false;
 }
 
+/* Continues the operation with a spared resource that has not survived. False if there is none. */
+static bool restart_follower(struct group *g)
+{
+    struct group_operation *op = &g->operation;
+    int follower = g->node[op->node].status.is_current ? restart_find_follower(g) : -1;
+
+    if (follower < 0) {
+        return false;
+    }
+    op->recheck = (struct group_recheck){};
+    op->failed_probes |= group_failed_probes(g, op->node);
+    plan_restart_follower(g, follower);
+    load_current_step(op);
+    return true;
+}
+
 bool operation_judge(struct group *g, struct group_effects *fx)
 {
     const struct group_operation *op = &g->operation;
@@ -458,6 +516,9 @@ bool operation_judge(struct group *g, struct group_effects *fx)
 
     if (!recheck_advance(g, fx)) {
         return false;
+    }
+    if (restart_follower(g)) {
+        return true;
     }
     format_step_result(g, result);
     if (explain_failed_recheck(g, failure)) {
@@ -496,10 +557,8 @@ void operation_handle_outcome(struct group *g, struct group_effects *fx, enum gr
     switch (op->step.kind) {
     case GROUP_STEP_STOP:
     case GROUP_STEP_KILL:
-        handle_stop_result(g, fx, outcome, why);
-        break;
     case GROUP_STEP_START:
-        handle_start_result(g, fx, outcome, why);
+        handle_resource_result(g, fx, outcome, why);
         break;
     case GROUP_STEP_STATUS:
         if (is_fence_drill(g) && op->step.node == op->node) {

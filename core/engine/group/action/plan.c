@@ -4,6 +4,7 @@
  *            with a local mail queue: ask, drain, stop addresses, drain, stop..., drain, status
  *   start    [arm] [grant] (stop [kill])... [status of other nodes] start...
  *   repair   [arm] status, then as start; or the policy's action
+ *   optional [stop [kill]]... [status of other nodes] start...
  *   fence    power... (status of the next node, fence)...
  *   drill    ask, [drain,] status of the next node, fence [status]
  *   adopt    grant */
@@ -21,19 +22,22 @@ void plan_add_step(struct group_operation *op, enum group_step_kind kind, int no
     op->list[op->count++].action = (uint8_t)action;
 }
 
-/* Adds stop and kill steps for the resources, from the last one back to index `first`. With
- * `drains`, the addresses go first, so that no new mail arrives while the queue empties. Mail can
- * still come by other ways, so only the stopped queue proves that none is left. */
-static void add_stop_steps(struct group *g, int first, bool drains)
+/* Adds stop and kill steps, from the last resource to the first. A stop has them for all resources,
+ * other operations for those that they restart. With `drains`, the addresses go first, so that no
+ * new mail arrives while the queue empties. Mail can still come by other ways, so only the stopped
+ * queue proves that none is left. */
+static void add_stop_steps(struct group *g, bool drains)
 {
     struct group_operation *op = &g->operation;
 
     for (int pass = 0; pass < 2; pass++) {
-        for (int i = g->rules.n_resources - 1; i >= first; i--) {
+        for (int i = g->rules.n_resources - 1; i >= 0; i--) {
             const struct group_resource_rules *r = &g->rules.resource[i];
             bool is_early = r->stops_first || (drains && r->address);
+            bool is_wanted =
+                progress_has_operation(g, DECISION_STOP) || op->restart[i] == GROUP_RESTART_YES;
 
-            if (is_early == (pass == 0)) {
+            if (is_wanted && is_early == (pass == 0)) {
                 plan_add_step(op, GROUP_STEP_STOP, op->node, i);
                 plan_add_step(op, GROUP_STEP_KILL, op->node, i);
             }
@@ -42,116 +46,6 @@ static void add_stop_steps(struct group *g, int first, bool drains)
             plan_add_step(op, GROUP_STEP_DRAIN, op->node, GROUP_DRAIN_CLOSED);
         }
     }
-}
-
-static enum group_resource_state get_resource_state(const struct group *g, int resource)
-{
-    enum group_resource_state state = group_summarize_resource(g, g->operation.node, resource);
-
-    if (state == GROUP_RESOURCE_WAITING) {
-        return GROUP_RESOURCE_STARTING;
-    }
-    return state == GROUP_RESOURCE_PENDING ? GROUP_RESOURCE_RUNNING : state;
-}
-
-/* Returns true if somebody else has stopped the resource, and that has not counted as a failure. */
-static bool is_left_stopped(const struct group *g, int resource)
-{
-    const struct group_node_status *status = &g->node[g->operation.node].status;
-    const struct group_resource *r = &status->resource[resource];
-
-    return r->status.stopped_by_job && !r->history.taken_down && status->failing_ms == 0;
-}
-
-/* Returns true if the resource can be started while later resources in the list are running. */
-static bool can_start_independently(const struct group *g, int resource)
-{
-    return g->rules.resource[resource].address || !g->rules.resource[resource].exclusive;
-}
-
-/* Returns the first resource that must be stopped before a start, or n_resources if none. */
-static int find_broken_resource(const struct group *g)
-{
-    int none = g->rules.n_resources, gap = none;
-
-    for (int i = 0; i < none; i++) {
-        enum group_resource_state state = get_resource_state(g, i);
-
-        if (is_left_stopped(g, i)) {
-            continue; /* Without Baton, an upgrade would not restart the later resources either. */
-        }
-        if (state == GROUP_RESOURCE_STOPPED) {
-            gap = gap == none && !can_start_independently(g, i) ? i : gap;
-        } else if (gap != none && !can_start_independently(g, i)) {
-            return gap;
-        } else if (state == GROUP_RESOURCE_FAILED || state == GROUP_RESOURCE_STOPPING) {
-            return i;
-        }
-    }
-    return none;
-}
-
-/* Returns the first resource that a restart of the whole service stops. */
-static int find_first_service(const struct group *g)
-{
-    int first = 0;
-
-    while (first < g->rules.n_resources && g->rules.resource[first].address) {
-        first++;
-    }
-    return first;
-}
-
-/* Returns the first resource that an operator's restart stops. */
-static int find_first_ordered(const struct group *g)
-{
-    return g->restarts_addresses ? 0 : find_first_service(g) % g->rules.n_resources;
-}
-
-/* Returns true for a service that no probe shows to be working. */
-static bool may_hang(const struct group *g, int resource)
-{
-    const struct group_resource_rules *rules = &g->rules.resource[resource];
-
-    if (rules->address || rules->disk) {
-        return false;
-    }
-    return rules->probes == 0 || condition_has_failing_probe(g, g->operation.node, resource);
-}
-
-/* Returns the first resource that may cause the failure of `failed`. Once a repair has not helped,
- * the retries leave the earlier resources alone. */
-static int find_deepest_cause(const struct group *g, int failed)
-{
-    int node = g->operation.node, first = failed;
-
-    if (condition_awaits_backend(g, node, failed) && !group_awaits_cure(g, node)) {
-        while (first > 0 && may_hang(g, first - 1)) {
-            first--;
-        }
-    }
-    return first;
-}
-
-/* Returns the first resource that a repair restarts. If no resource is at fault, the policy wants
- * the whole service restarted, unless the cause has passed since the repair began. */
-static int find_restart_resource(const struct group *g)
-{
-    const struct group_operation *op = &g->operation;
-    int first = find_broken_resource(g);
-    bool has_recovered = op->failed_probes != 0;
-
-    for (int i = 0; i < g->rules.n_probes; i++) {
-        has_recovered &=
-            !(op->failed_probes >> i & 1) || g->node[op->node].health.probe[i].last == GROUP_OK;
-    }
-    if (first < g->rules.n_resources) {
-        return find_deepest_cause(g, first);
-    }
-    if (op->was_whole && g->node[op->node].status.whole && !has_recovered) {
-        return find_first_service(g);
-    }
-    return first;
 }
 
 bool plan_needs_status(const struct group *g, int node)
@@ -182,19 +76,60 @@ static void add_start_step(struct group *g, int resource)
     plan_add_step(op, GROUP_STEP_START, op->node, resource);
 }
 
-/* Adds the steps that restart the resources from index `first` on, and start all missing ones.
- * After a failed stop, no stops are added. */
-static void add_start_steps(struct group *g, int first)
+/* After a failed stop, a start or repair stops nothing. */
+static bool may_restart(const struct group *g)
+{
+    int node = g->operation.node;
+
+    return g->node[node].status.running == GROUP_YES && !timeout_in_stop_backoff(g, node);
+}
+
+/* Adds the steps that restart the chosen resources, and start all missing ones. The optional ones
+ * follow in operations of their own. */
+static void add_start_steps(struct group *g)
 {
     struct group_operation *op = &g->operation;
     bool runs = g->node[op->node].status.running == GROUP_YES;
-    int broken = runs && !timeout_in_stop_backoff(g, op->node) ? first : g->rules.n_resources;
 
-    add_stop_steps(g, broken, false);
-    for (int i = 0; i < g->rules.n_resources; i++) {
-        if (!runs || i >= broken || get_resource_state(g, i) != GROUP_RESOURCE_RUNNING) {
+    add_stop_steps(g, false);
+    for (int i = 0; i < group_count_essential(&g->rules); i++) {
+        bool is_missing = restart_get_state(g, i) != GROUP_RESOURCE_RUNNING &&
+                          op->restart[i] != GROUP_RESTART_SPARED;
+
+        if (!runs || is_missing || op->restart[i] == GROUP_RESTART_YES) {
             add_start_step(g, i);
         }
+    }
+}
+
+static void add_restart_steps(struct group *g, struct restart_causes causes)
+{
+    if (may_restart(g)) {
+        restart_choose(g, causes);
+    }
+    add_start_steps(g);
+}
+
+void plan_restart_follower(struct group *g, int resource)
+{
+    g->operation.count = g->operation.cursor = 0;
+    restart_choose(g, (struct restart_causes){resource, resource});
+    add_start_steps(g);
+}
+
+static void add_optional_steps(struct group *g)
+{
+    struct group_operation *op = &g->operation;
+    struct restart_causes causes = restart_find_causes(g, op->optional);
+
+    for (int i = causes.first; i <= causes.last; i++) {
+        if (restart_get_state(g, i) != GROUP_RESOURCE_STOPPED) {
+            op->restart[i] = GROUP_RESTART_YES;
+        }
+    }
+    add_stop_steps(g, false);
+    for (int i = causes.first; i <= causes.last; i++) {
+        add_start_step(g, i);
     }
 }
 
@@ -206,23 +141,23 @@ void plan_add_repair_steps(struct group *g)
     int count = op->count;
     bool only_addresses = true;
 
-    for (int i = 0; i < g->rules.n_resources; i++) {
-        if (get_resource_state(g, i) == GROUP_RESOURCE_STOPPED) {
-            only_addresses = only_addresses && can_start_independently(g, i);
+    for (int i = 0; i < group_count_essential(&g->rules); i++) {
+        if (restart_get_state(g, i) == GROUP_RESOURCE_STOPPED) {
+            only_addresses = only_addresses && restart_is_independent(g, i);
             add_start_step(g, i);
         }
     }
     if (op->count == count || !only_addresses) {
         op->count = count;
-        add_start_steps(g, find_restart_resource(g));
+        add_restart_steps(g, restart_find_for_repair(g));
     }
 }
 
 void plan_take_back_stops(struct group *g)
 {
     g->operation.count = g->operation.cursor + 1;
-    for (int i = 0; i < g->rules.n_resources; i++) {
-        if (get_resource_state(g, i) != GROUP_RESOURCE_RUNNING) {
+    for (int i = 0; i < group_count_essential(&g->rules); i++) {
+        if (restart_get_state(g, i) != GROUP_RESOURCE_RUNNING) {
             add_start_step(g, i);
         }
     }
@@ -250,7 +185,7 @@ static void add_full_stop_steps(struct group *g, bool runs)
             plan_add_step(op, GROUP_STEP_STATUS, target, 0);
         }
     }
-    add_stop_steps(g, 0, drains);
+    add_stop_steps(g, drains);
     plan_add_step(op, GROUP_STEP_STATUS, op->node, 0);
 }
 
@@ -316,8 +251,16 @@ void plan_build(struct group *g, const struct situation_facts *facts)
             assert((facts->set & DECISION_CLEAR) != 0);
             plan_add_step(op, GROUP_STEP_GRANT, node, 0);
         }
-        add_start_steps(
-            g, progress_is_ordered(g) ? find_first_ordered(g) : find_broken_resource(g));
+        if (progress_is_ordered(g) && may_restart(g)) {
+            restart_choose_ordered(g);
+            add_start_steps(g);
+        } else {
+            add_restart_steps(g, restart_find_broken(g));
+        }
+        break;
+    case DECISION_START_OPTIONAL:
+        assert((facts->set & (DECISION_OTHER | DECISION_HIDDEN)) == 0);
+        add_optional_steps(g);
         break;
     case DECISION_REPAIR:
         assert(g->repair.why != NULL);

@@ -52,6 +52,13 @@ static bool is_blocked(struct review *r)
     return !r->same && (r->g->blocked == GROUP_BLOCKED_FROZEN || waits_in_vain);
 }
 
+/* The start of an optional resource gives way to any other decision. */
+static bool is_in_the_way(struct review *r)
+{
+    SET_TEXT(r->why, r->g->awaits_rules ? "the configuration is reloaded" : r->next->why);
+    return progress_has_operation(r->g, DECISION_START_OPTIONAL) && !r->same;
+}
+
 static bool is_fence_sent(const struct group_operation *op)
 {
     return op->step.kind == GROUP_STEP_FENCE && op->step.status == GROUP_STEP_RUNNING;
@@ -316,6 +323,7 @@ static const struct {
     const char *why;
 } interruptions[] = {
     /* clang-format off */
+    { is_in_the_way,           operation_interrupt, NULL },
     { is_blocked,              operation_abort,     NULL },
     { is_witness_new,          withdraw_failover,   "the service still answers another node" },
     { is_fence_needed,         NULL,                NULL },

@@ -65,7 +65,7 @@ static bool is_in_grace_period(const struct group *g, int node)
     if (!serving_is_seen(g, node)) {
         return !n->failures.abandoned;
     }
-    for (int i = 0; i < g->rules.n_resources; i++) {
+    for (int i = 0; i < group_count_essential(&g->rules); i++) {
         if (belief_is_crash_loop(g, node, i)) {
             return false;
         }
@@ -431,6 +431,7 @@ void facts_gather(const struct group *g, const struct group_intent *intent, stru
     now->home = g->home;
     now->worked = g->moved_to;
     now->repair = g->repair.why != NULL && g->repair.node == g->owner;
+    now->optional = !wanted && !g->awaits_rules && group_is_starting_optional(g);
     now->may_fence = may_fence(g, intent, now);
     now->held = facts_is_held(g) || g->blocked == GROUP_BLOCKED_JOURNAL;
     now->unsure = is_unsure(g, intent);

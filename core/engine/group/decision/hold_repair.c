@@ -22,7 +22,7 @@ bool hold_repair_busy(struct hold_query *q)
     if (hold_busy(q)) {
         return true;
     }
-    if (g->operation.row == nullptr) {
+    if (!group_is_busy(g)) {
         return false;
     }
 

@@ -218,6 +218,9 @@ static enum baton_err dispatch_event(
     case GROUP_EV_START_RECORD:
         effects_add_note(g, fx, GROUP_NOBODY, GROUP_NOTE_START_RECORD, "");
         break;
+    case GROUP_EV_RELOAD:
+        g->awaits_rules = true;
+        break;
     }
     return BATON_OK;
 }
@@ -279,6 +282,7 @@ static void advance_group(struct group *g, struct group_effects *fx)
         operation_apply_fence(g, fx, i);
         node_update_state(g, fx, i);
     }
+    optional_update(g, fx);
     decide_run(g, fx);
     wanted_release_stopped(g, fx);
     if (!was_at_rest || !is_at_rest(g, fx)) {
@@ -352,6 +356,7 @@ int64_t group_next_wakeup_ms(const struct group *group)
     at = earliest_future_ms(group, at, group_earliest_move_ms(group));
     at = earliest_future_ms(group, at, group->brake.next_ms);
     at = min_time_ms(at, condition_next_wakeup_ms(group));
+    at = min_time_ms(at, optional_next_wakeup_ms(group));
     at = min_time_ms(at, maintenance_next_wakeup_ms(group));
     return min_time_ms(at, min_time_ms(facts_next_wakeup_ms(group), alert_next_wakeup_ms(group)));
 }

@@ -2,9 +2,11 @@
 #include "base/memory.h"
 #include "internal.h"
 
+#include <assert.h>
+
 enum baton_err group_check_exclusive(const struct group_rules *rules, struct baton_error *error)
 {
-    for (int i = 0; i < rules->n_resources; i++) {
+    for (int i = 0; i < group_count_essential(rules); i++) {
         if (rules->resource[i].exclusive) {
             return BATON_OK;
         }
@@ -25,7 +27,7 @@ void rules_allocate_steps(struct group *g)
 
 enum baton_err group_check_reload(const struct group *group, struct baton_error *error)
 {
-    if (group->operation.row != NULL) {
+    if (group->operation.row != NULL && !progress_has_operation(group, DECISION_START_OPTIONAL)) {
         return baton_fail(
             error, BATON_REFUSED, "group %s: a %s is under way: reload when it has ended",
             group->name,
@@ -38,9 +40,11 @@ enum baton_err group_check_reload(const struct group *group, struct baton_error 
 enum baton_err group_set_rules(
     struct group *group, const struct group_rules *rules, struct baton_error *error)
 {
+    group->awaits_rules = false;
     if (group_check_reload(group, error) != BATON_OK) {
         return BATON_REFUSED;
     }
+    assert(group->operation.row == nullptr);
     node_forget_mistaken_probes(group);
     for (int i = 0; i < group->n_nodes; i++) {
         belief_remap_resources(group, i, rules);

@@ -103,7 +103,7 @@ void belief_apply(struct group *g, struct group_effects *fx, int node, enum evid
 
 int group_find_resource(const struct group *g, int node, enum group_resource_state state)
 {
-    for (int i = 0; i < g->rules.n_resources; i++) {
+    for (int i = 0; i < group_count_essential(&g->rules); i++) {
         if (group_summarize_resource(g, node, i) == state) {
             return i;
         }
@@ -158,7 +158,7 @@ static void count_restarts(struct group *g, int node, int i, int restarts)
         memmove(r->restart_ms, r->restart_ms + 1, sizeof r->restart_ms - sizeof r->restart_ms[0]);
         r->restart_ms[GROUP_CRASH_LOOP - 1] = g->now_ms;
     }
-    if (i < g->rules.n_resources && !looped && belief_is_crash_loop(g, node, i)) {
+    if (i < group_count_essential(&g->rules) && !looped && belief_is_crash_loop(g, node, i)) {
         failures_exhaust_restarts(g, node);
         standing_suspect(g, node, GROUP_CRASH_LOOP_TEXT);
     }
@@ -193,12 +193,13 @@ static void handle_wait_end(
 bool belief_update_conditions(struct group *g, int node)
 {
     struct group_node_status *status = &g->node[node].status;
+    int essential = group_count_essential(&g->rules);
     bool has_changed = false;
 
     for (int i = 0; i < group_count_judged(&g->rules); i++) {
         const struct group_resource *r = &status->resource[i];
         enum condition_row_id row = r->condition.reported;
-        bool was_returning = i < g->rules.n_resources && condition_is_returning(r);
+        bool was_returning = i < essential && condition_is_returning(r);
 
         condition_update_history(g, node, i);
         has_changed |= condition_judge(g, node, i);
@@ -206,8 +207,7 @@ bool belief_update_conditions(struct group *g, int node)
             handle_wait_end(g, node, r, row);
         }
     }
-    if (status->seen_ms != 0 &&
-        status->whole != are_all_in_place(g, &g->node[node], g->rules.n_resources)) {
+    if (status->seen_ms != 0 && status->whole != are_all_in_place(g, &g->node[node], essential)) {
         status->whole = !status->whole;
         status->run = 0;
         status->since_ms = g->now_ms;
@@ -332,7 +332,7 @@ void belief_remap_resources(struct group *g, int node, const struct group_rules 
     }
     memory_free(n->status.resource);
     n->status.resource = list;
-    n->status.whole = are_all_in_place(g, n, new_rules->n_resources);
+    n->status.whole = are_all_in_place(g, n, group_count_essential(new_rules));
     n->status.unproven_probes = ~node_remap_probe_set(g, new_rules, ~n->status.unproven_probes);
 }
 
@@ -366,7 +366,7 @@ void belief_invalidate_node(struct group *g, struct group_effects *fx, int node)
 /* Returns true if the operation in progress keeps the node's status from proving a stop. */
 static bool awaits_operation(const struct group *g, int node)
 {
-    if (!progress_is_on_node(g, node) || progress_has_operation(g, DECISION_FENCE)) {
+    if (!progress_touches_node(g, node) || progress_has_operation(g, DECISION_FENCE)) {
         return false;
     }
     return !g->node[node].status.shutting_down || progress_step_starts(g);
@@ -438,7 +438,7 @@ void belief_apply_shutdown(struct group *g, struct group_effects *fx, int node, 
     bool is_last_boot =
         n->status.belief == GROUP_MAY_RUN && n->status.belief_scope == hash_boot(boot);
     bool has_other_work =
-        progress_is_on_node(g, node) && !progress_has_operation(g, DECISION_FENCE);
+        progress_touches_node(g, node) && !progress_has_operation(g, DECISION_FENCE);
     /* An address that was being added may have arrived after the node's own stop. */
     bool is_refuted = n->status.shutting_down && has_running_resource(g, n);
 
@@ -589,7 +589,7 @@ void belief_apply_status(
     int64_t requested_ms, const char *detail)
 {
     struct group_node *n = &g->node[node];
-    bool is_starting = progress_is_on_node(g, node) && progress_step_starts(g);
+    bool is_starting = progress_touches_node(g, node) && progress_step_starts(g);
 
     if (is_status_stale(g, n, status, requested_ms, is_starting)) {
         return;

@@ -17,6 +17,7 @@
  *     start_period.c    the time that a policy's own probe gets after a start
  *     work.c            passes the wait for somebody's restart or upgrade to the next controller
  *     failures.c        counts a node's failed starts, failed stops and repairs
+ *     optional.c        the failures of optional resources, and the pauses between their starts
  *     brake.c           limits the interruptions of a service that runs and listens
  *   fencing_token.c   which machine a node is
  *   transition.c      which moves the policy's guards allow
@@ -136,15 +137,30 @@ bool progress_is_planned(const struct group *g);
 /* Returns true if the requested move leaves the node, or leads to it. */
 bool progress_moves_node(const struct group *g, int node);
 bool progress_has_operation(const struct group *g, enum decision_operation operation);
+/* Returns true if an operation on the service runs on the node. One on an optional resource counts
+ * only for progress_touches_node. */
 bool progress_is_on_node(const struct group *g, int node);
+bool progress_touches_node(const struct group *g, int node);
 /* Returns true during the stop or restart that an operator has ordered. */
 bool progress_is_ordered(const struct group *g);
-/* Returns true if no operation runs, or only a background remediation that may be interrupted. */
+/* Returns true if no operation runs, or only one in the background that may be interrupted. */
 bool progress_is_preemptible(const struct group *g);
 /* Returns true while Baton's start of the resource runs. */
 bool progress_is_starting(const struct group *g, int node, int resource);
 /* Returns true if the current step may start a resource. */
 bool progress_step_starts(const struct group *g);
+
+/* optional.c */
+/* Raises and ends the alarms of the owner's optional resources. Called after each event. */
+void optional_update(struct group *g, struct group_effects *fx);
+/* Returns an optional resource that is to be started or restarted now, or -1. */
+int optional_find_due(const struct group *g);
+/* Called at the beginning and at the end of the operation that starts the resource. */
+void optional_count_try(struct group *g, int resource);
+void optional_begin_pause(struct group *g, int resource);
+void optional_note_failure(
+    struct group *g, struct group_effects *fx, int resource, const char *why);
+int64_t optional_next_wakeup_ms(const struct group *g);
 
 /* storage.c */
 /* Returns the bit set of the share probes that the node must pass to serve. */
@@ -192,6 +208,8 @@ int condition_find_failed_probe(const struct group *g, int node, int resource);
 int condition_find_awaited_probe(const struct group *g, int node, int resource);
 /* Returns true if the latest run of one of the resource's probes has failed. */
 bool condition_has_failing_probe(const struct group *g, int node, int resource);
+/* The same for a run of the probe that began at `since_ms` or later. */
+bool condition_has_failed_since(const struct group *g, int node, int resource, int64_t since_ms);
 /* Returns true if the resource's failed probe shows that it waits for another service. */
 bool condition_awaits_backend(const struct group *g, int node, int resource);
 /* Handles the first failure of a probe: requests a report. */

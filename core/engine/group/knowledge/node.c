@@ -171,8 +171,9 @@ uint32_t group_failed_probes(const struct group *group, int node)
 
     for (int i = 0; i < group->rules.n_probes; i++) {
         const struct group_health *health = &group->node[node].health.probe[i];
+        bool counts = !health->resting && !group->rules.probe[i].optional;
 
-        failed |= (uint32_t)(health->status == GROUP_FAIL && !health->resting) << i;
+        failed |= (uint32_t)(health->status == GROUP_FAIL && counts) << i;
     }
     return failed;
 }
@@ -482,7 +483,8 @@ static int find_failed_resource(const struct group *g, int node)
         bool is_overruled =
             n->health.verdict == GROUP_YES && r->condition.reported == CONDITION_ROW_PROBE;
 
-        if (r->condition.value == CONDITION_FAILED && !is_overruled) {
+        if (r->condition.value == CONDITION_FAILED && !is_overruled &&
+            !g->rules.resource[i].optional) {
             return i;
         }
     }

@@ -3,7 +3,8 @@
 
 bool group_is_busy(const struct group *group)
 {
-    return group->operation.row != NULL || group->intent.kind != GROUP_MOVE_NONE;
+    return progress_is_on_node(group, group->operation.node) ||
+           group->intent.kind != GROUP_MOVE_NONE;
 }
 
 bool group_is_pause_pending(const struct group *group)
@@ -29,9 +30,14 @@ bool progress_has_operation(const struct group *g, enum decision_operation opera
     return g->operation.row != NULL && g->operation.row->operation == operation;
 }
 
-bool progress_is_on_node(const struct group *g, int node)
+bool progress_touches_node(const struct group *g, int node)
 {
     return g->operation.row != NULL && g->operation.node == node;
+}
+
+bool progress_is_on_node(const struct group *g, int node)
+{
+    return progress_touches_node(g, node) && !progress_has_operation(g, DECISION_START_OPTIONAL);
 }
 
 bool progress_is_ordered(const struct group *g)
@@ -41,14 +47,15 @@ bool progress_is_ordered(const struct group *g)
 
 bool progress_is_preemptible(const struct group *g)
 {
-    return g->operation.row == NULL || g->operation.row->needs == DECISION_UPKEEP;
+    return g->operation.row == NULL || g->operation.row->needs == DECISION_UPKEEP ||
+           progress_has_operation(g, DECISION_START_OPTIONAL);
 }
 
 bool progress_is_starting(const struct group *g, int node, int resource)
 {
     const struct group_step_state *step = &g->operation.step;
 
-    return progress_is_on_node(g, node) && step->kind == GROUP_STEP_START &&
+    return progress_touches_node(g, node) && step->kind == GROUP_STEP_START &&
            step->status == GROUP_STEP_RUNNING && step->action == resource;
 }
 
@@ -78,7 +85,8 @@ bool group_step_ends_service(const struct group *g)
     const struct group_node *n = &g->node[step->node];
     bool is_too_late = n->status.running == GROUP_UNSURE || n->status.shutting_down;
 
-    if (g->shadow || step->node != g->owner || is_too_late || n->failures.stops > 0) {
+    if (g->shadow || step->node != g->owner || is_too_late || n->failures.stops > 0 ||
+        progress_has_operation(g, DECISION_START_OPTIONAL)) {
         return false;
     }
     switch (step->kind) {

@@ -134,7 +134,7 @@ static bool may_have_clients(const struct group *g, int node)
 {
     bool needs_service = false, has_service = false;
 
-    for (int i = 0; i < g->rules.n_resources; i++) {
+    for (int i = 0; i < group_count_essential(&g->rules); i++) {
         const struct group_resource_status *status = &g->node[node].status.resource[i].status;
         bool is_present = status->state != GROUP_RESOURCE_STOPPED;
         bool is_upgraded = status->stopped_by_job && status->package_lock;

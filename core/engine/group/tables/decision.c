@@ -23,6 +23,7 @@
 #define UPKEEP      DECISION_UPKEEP
 #define DRILL       DECISION_DRILL
 #define ORDERED     DECISION_ORDERED
+#define OPTIONAL    DECISION_OPTIONAL
 
 /* Most rows apply only if no operation runs and all servers were checked (KNOWN); many only if also
  * the group is not held and no other server runs the service (ALONE). */
@@ -59,6 +60,7 @@ static const struct decision_row rows[] = {
     { 80, CLEAR | READY,                ALONE | HIDDEN | ASK,                                           DECISION_START,   DECISION_NEXT,         "no server is active, so Baton activates the best one" },
     /* No operation on the service is due. */
     { 18, UPKEEP,                       KNOWN,                                                          DECISION_REPAIR,  DECISION_TO_REPAIR,    "no other operation is due, so Baton runs the policy's remediation on this node" },
+    { 43, RUNS | OPTIONAL,              ALONE | HIDDEN | AWAY | FENCEABLE,                              DECISION_START_OPTIONAL, DECISION_OWNER, "the service runs, so Baton starts an optional resource" },
     { 27, CLEAR | OTHER | OTHERS,       KNOWN,                                                          DECISION_NOTIFY,  DECISION_OTHER_ONE,    "several servers run the service; you decide which one stays" },
     { 28, CLEAR | OTHER | HIDDEN,       KNOWN | OTHERS,                                                 DECISION_NOTIFY,  DECISION_HIDDEN_ONE,   "one server runs the service and an unreachable one might too; confirm that the latter is stopped" },
     { 30, HELD,                         KNOWN | OTHER,                                                  DECISION_WAIT,    DECISION_NOBODY,       "paused or stopped: Baton starts and moves nothing" },
@@ -111,12 +113,14 @@ static const struct {
     {"drill", "a fencing test (drill) is moving the service from the active node"},
     {"ordered", "an operator has ordered a stop or a restart, and a reachable server is not "
                 "confirmed stopped"},
+    {"optional", "the service works, and an optional resource is due for a start or a restart"},
 };
 
 static const char *const operation_names[DECISION_OPERATIONS] = {
-    [DECISION_WAIT] = "wait",   [DECISION_NOTIFY] = "notify", [DECISION_ADOPT] = "adopt",
-    [DECISION_STOP] = "stop",   [DECISION_START] = "start",   [DECISION_REPAIR] = "repair",
-    [DECISION_FENCE] = "fence",
+    [DECISION_WAIT] = "wait",   [DECISION_NOTIFY] = "notify",
+    [DECISION_ADOPT] = "adopt", [DECISION_STOP] = "stop",
+    [DECISION_START] = "start", [DECISION_REPAIR] = "repair",
+    [DECISION_FENCE] = "fence", [DECISION_START_OPTIONAL] = "optional",
 };
 
 static const char *const server_names[DECISION_SERVERS] = {

@@ -42,8 +42,9 @@ enum decision_fact {
     DECISION_UPKEEP = 1 << 18,
     DECISION_DRILL = 1 << 19,
     DECISION_ORDERED = 1 << 20,
+    DECISION_OPTIONAL = 1 << 21,
 };
-#define DECISION_FACTS 21
+#define DECISION_FACTS 22
 
 enum decision_operation {
     DECISION_WAIT = 0,
@@ -53,8 +54,9 @@ enum decision_operation {
     DECISION_START, /* start the resources, first making the server the owner if needed */
     DECISION_REPAIR,
     DECISION_FENCE,
+    DECISION_START_OPTIONAL, /* start or restart one optional resource, beside a working service */
 };
-#define DECISION_OPERATIONS 7
+#define DECISION_OPERATIONS 8
 
 enum decision_server {
     DECISION_NOBODY = 0,

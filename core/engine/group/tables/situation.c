@@ -207,6 +207,7 @@ static void compute_facts(const struct situation *now, struct situation_facts *f
     server[DECISION_IN_THE_WAY] = find_fence_candidate(now, facts);
     set_fact(facts, DECISION_UNSURE, now->unsure);
     set_fact(facts, DECISION_HELD, now->held);
+    set_fact(facts, DECISION_OPTIONAL, now->optional);
     set_fact(facts, DECISION_READY, server[DECISION_NEXT] != GROUP_NOBODY);
     set_fact(
         facts, DECISION_AWAY,

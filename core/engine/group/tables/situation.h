@@ -46,6 +46,7 @@ struct situation {
     int stuck;           /* a server on which a stop has recently failed */
     bool may_fence;      /* a fence is configured, and has not failed recently */
     bool repair;         /* the policy proposes to repair the owner, and has an attempt left */
+    bool optional;       /* an optional resource of the owner is due for a start, or is starting */
     bool needs_approval; /* moving the service away from `home` needs an operator's approval */
     int home;            /* the server that was last Active */
 };

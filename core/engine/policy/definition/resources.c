@@ -55,6 +55,10 @@ static void read_resource(lua_State *L, int index, int i)
     rules->address = table_get_bool(L, index, "address", false);
     rules->disk = table_get_bool(L, index, "disk", false);
     rules->exclusive = table_get_bool(L, index, "exclusive", true);
+    rules->optional = table_get_bool(L, index, "optional", false);
+    for (int probe = 0; rules->optional && probe < table->rules.n_probes; probe++) {
+        table->rules.probe[probe].optional |= rules->probes >> probe & 1;
+    }
     rules->stops_first = table_get_bool(L, index, "stops_first", false);
     table->resource[i].port = table_get_int(L, index, "port", 0, 0, 65535);
     lua_getfield(L, index, "start_hook");

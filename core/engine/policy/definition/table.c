@@ -410,8 +410,11 @@ void table_read_policy(lua_State *L)
     lua_pop(L, 1);
     policy->table.has_own_health = table_get_bool(L, index, "has_own_health", false);
     for (int i = 0; i < policy->table.rules.n_probes; i++) {
-        policy->table.rules.probe[i].only_warns =
-            policy->table.probe[i].warn_only && !policy->table.has_own_health;
+        struct group_probe_rules *rules = &policy->table.rules.probe[i];
+
+        policy->table.probe[i].warn_only |= rules->optional;
+        rules->only_warns =
+            rules->optional || (policy->table.probe[i].warn_only && !policy->table.has_own_health);
     }
     flag_warming_probes(&policy->table);
     policy->table.has_own_restart = table_get_bool(L, index, "has_own_restart", false);

@@ -6,12 +6,14 @@
 #include "engine/policy/host.h"
 
 #include <lauxlib.h>
+#include <string.h>
 
 #define NOTE_VALID_MS 1000
 
 /* Implements operation_on(node): pushes the operation in progress on the node ("start", "fence" and
  * so on) or nil, whether the operation is a fence drill, whether it is an operator's stop or
- * restart, and whether an operator has forced the move. [-0, +4] MAY_THROW */
+ * restart, whether an operator has forced the move, and whether a restart leaves a later service
+ * running. [-0, +5] MAY_THROW */
 static int operation_on(lua_State *L)
 {
     const struct group_operation *operation = &host_get_policy(L)->group->operation;
@@ -24,7 +26,10 @@ static int operation_on(lua_State *L)
     lua_pushboolean(L, operation->row != NULL && (operation->row->needs & DECISION_DRILL) != 0);
     lua_pushboolean(L, operation->row != NULL && (operation->row->needs & DECISION_ORDERED) != 0);
     lua_pushboolean(L, host_get_policy(L)->group->intent.forced);
-    return 4;
+    lua_pushboolean(
+        L, operation->row != NULL &&
+               memchr(operation->restart, GROUP_RESTART_SPARED, sizeof operation->restart) != NULL);
+    return 5;
 }
 
 static int check_node(lua_State *L, int index)

@@ -134,10 +134,13 @@ static uint64_t hash_node(uint64_t hash, const struct sim *sim, int at)
     hash = watcher_hash(hash_serving_cause(hash, sim, at), sim, at);
     for (int i = 0; i < node->n_resources; i++) {
         const struct sim_resource *resource = &node->resource[i];
+        uint64_t need =
+            resource->needed > 0 ? (uint64_t)(resource->need << 8 | resource->needed) : 0;
 
         resources += digest_mix(
             hash_lifecycle(
-                digest_mix_text(2 + (uint64_t)resource->version, resource->name), sim, resource),
+                digest_mix_text(2 + (uint64_t)resource->version + (need << 32), resource->name),
+                sim, resource),
             (uint64_t)(resource->up | resource->hung << 1 | resource->crashed << 2 |
                        resource->keeps_up << 3 | resource->keeps_down << 4 | resource->slow << 5 |
                        resource->broken << 6 | resource->jammed << 7 |

@@ -47,6 +47,7 @@ static bool apply_verb(
         sim->node[event->node].has_permit = !sim_is_stop_verb(verb);
     }
     if (sim_is_stop_verb(verb)) {
+        needs_stop_dependents(sim, event->node, resource);
         return lifecycle_stop_resource(sim, event->node, resource, strcmp(verb, "kill") == 0);
     }
     if (restart && !lifecycle_stop_resource(sim, event->node, resource, false)) {

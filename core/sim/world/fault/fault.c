@@ -51,6 +51,9 @@ static const struct sim_fault_definition rows[SIM_FAULTS] = {
     { SIM_RECOVER_SERVICE, "recover_service", SIM_SHAPE_SERVICE, true, SIM_RECOVER_SERVICE, false, 0, 0 },
     { SIM_LOSE_BACKEND, "lose_backend", SIM_SHAPE_SERVICE, false, SIM_RESTORE_BACKEND, false, 0, 0 },
     { SIM_RESTORE_BACKEND, "restore_backend", SIM_SHAPE_SERVICE, true, SIM_RESTORE_BACKEND, false, 0, 0 },
+    { SIM_NEED_SERVICE, "need_service", SIM_SHAPE_SERVICES, false, SIM_RESTORE_BACKEND, false, 0, 0 },
+    { SIM_CONNECT_ONCE, "connect_once", SIM_SHAPE_SERVICES, false, SIM_RESTORE_BACKEND, false, 0, 0 },
+    { SIM_REQUIRE_UNIT, "require_unit", SIM_SHAPE_SERVICES, false, SIM_RESTORE_BACKEND, false, 0, 0 },
     { SIM_RESTART_SERVICE, "restart_service", SIM_SHAPE_SERVICE_TIME, false, SIM_RESTART_SERVICE, true, 0, 86400 },
     { SIM_UPGRADE_SERVICE, "upgrade_service", SIM_SHAPE_SERVICE_TIME, false, SIM_UPGRADE_SERVICE, true, 0, 86400 },
     { SIM_FAIL_UNIT, "fail_unit", SIM_SHAPE_SERVICE, false, SIM_FAIL_UNIT, false, 0, 0 },
@@ -279,6 +282,16 @@ static enum baton_err check_resource(
     return err;
 }
 
+static enum baton_err check_services(
+    const struct sim *sim, const struct sim_fault *fault, struct baton_error *error)
+{
+    struct sim_fault of_other = *fault;
+
+    memcpy(of_other.what, fault->needed, sizeof of_other.what);
+    return check_resource(sim, fault, error) != BATON_OK ? BATON_INVALID
+                                                         : check_resource(sim, &of_other, error);
+}
+
 static enum baton_err check_fault(
     struct sim *sim, const struct sim_fault *fault, struct baton_error *error)
 {
@@ -306,6 +319,9 @@ static enum baton_err check_fault(
     case SIM_SHAPE_RESOURCE:
         return check_node(sim, fault, error) != BATON_OK ? BATON_INVALID
                                                          : check_resource(sim, fault, error);
+    case SIM_SHAPE_SERVICES:
+        return check_node(sim, fault, error) != BATON_OK ? BATON_INVALID
+                                                         : check_services(sim, fault, error);
     case SIM_SHAPE_SHARE:
         return fault->place == SIM_NOWHERE ? BATON_OK : check_node(sim, fault, error);
     case SIM_SHAPE_LINK:

@@ -270,6 +270,12 @@ static void apply_resource_fault(
     case SIM_LOSE_BACKEND:
     case SIM_RESTORE_BACKEND:
         resource->lacks_backend = fault->kind == SIM_LOSE_BACKEND;
+        resource->needed = 0;
+        break;
+    case SIM_NEED_SERVICE:
+    case SIM_CONNECT_ONCE:
+    case SIM_REQUIRE_UNIT:
+        needs_apply_fault(sim, node, resource, fault);
         break;
     case SIM_REFUSE_STOP:
         resource->keeps_up = true;
@@ -519,6 +525,7 @@ void fault_apply(struct sim *sim, const struct sim_fault *fault)
         break;
     case SIM_SHAPE_SERVICE:
     case SIM_SHAPE_SERVICE_TIME:
+    case SIM_SHAPE_SERVICES:
     case SIM_SHAPE_RESOURCE:
         apply_to_resources(sim, fault);
         break;

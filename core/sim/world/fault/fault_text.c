@@ -93,6 +93,11 @@ static void append_arguments(
             append_quoted(out, ", ", get_service_name(fault));
         }
         break;
+    case SIM_SHAPE_SERVICES:
+        append_quoted(out, "", place);
+        append_quoted(out, ", ", get_service_name(fault));
+        append_quoted(out, ", ", fault->needed);
+        break;
     case SIM_SHAPE_RESOURCE:
         append_quoted(out, "", place);
         append_quoted(out, ", ", fault->what);
@@ -189,6 +194,9 @@ static const struct {
     [SIM_TERMINATE_SERVICE] = {"gets SIGTERM", "", "get SIGTERM"},
     [SIM_LOSE_DAEMON] = {"dies, but its unit stays active", "", "die, but their units stay active"},
     [SIM_LOSE_BACKEND] = {"loses its backend", "", "lose their backend"},
+    [SIM_NEED_SERVICE] = {"needs ", ""},
+    [SIM_CONNECT_ONCE] = {"connects only at its start to ", ""},
+    [SIM_REQUIRE_UNIT] = {"requires the unit ", ""},
     [SIM_RESTORE_BACKEND] = {"has its backend again", "", "have their backend again"},
     [SIM_HANG_STATUS] = {"has a status command that hangs", "", "have status commands that hang"},
     [SIM_BLIND_STATUS] =
@@ -302,6 +310,9 @@ void sim_fault_describe(
     } else if (shape == SIM_SHAPE_SERVICE || shape == SIM_SHAPE_SERVICE_TIME) {
         text_append(&out, "%s on %s ", service[0] != '\0' ? service : "the services", place);
         before = service[0] != '\0' ? before : phrases[fault->kind].plural;
+    } else if (shape == SIM_SHAPE_SERVICES) {
+        text_append(&out, "%s on %s ", service, place);
+        argument = fault->needed;
     } else if (shape == SIM_SHAPE_RESOURCE) {
         argument = fault->what;
     } else if (shape == SIM_SHAPE_ADDRESS) {

@@ -187,6 +187,7 @@ TEST(every_fault_accepts_the_arguments_of_its_shape)
         [SIM_SHAPE_ADDRESS] = "()",
         [SIM_SHAPE_SERVICE_TIME] = "('server01', 45, 'postfix')",
         [SIM_SHAPE_NODE_TIME] = "('server01', 15)",
+        [SIM_SHAPE_SERVICES] = "('server01', 'postfix', 'db')",
     };
     int i;
 

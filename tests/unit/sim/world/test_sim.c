@@ -1034,6 +1034,8 @@ TEST(every_fault_has_a_case)
     seen[SIM_LOSE_CARRIER] = seen[SIM_RESTORE_CARRIER] = true;
     seen[SIM_SLOW_DISK] = seen[SIM_SLOW_SHARE] = true;
     seen[SIM_LOSE_BACKEND] = seen[SIM_RESTORE_BACKEND] = true;
+    /* These are in tests/scenario/site. */
+    seen[SIM_NEED_SERVICE] = seen[SIM_CONNECT_ONCE] = seen[SIM_REQUIRE_UNIT] = true;
     /* These are in tests/scenario/queue. */
     seen[SIM_BLOCK_MAIL] = seen[SIM_DEFER_MAIL] = seen[SIM_LOCAL_QUEUE] = true;
     /* These are in tests/scenario/power. */

@@ -43,7 +43,8 @@ static bool runs_and_listens(const struct group *g)
     for (int i = 0; i < group_count_judged(&g->rules); i++) {
         const struct group_resource *r = &n->status.resource[i];
 
-        if (!condition_is_in_place(g, r) && !r->history.outlasted_start) {
+        if (!condition_is_in_place(g, r) && !r->history.outlasted_start &&
+            !g->rules.resource[i].optional) {
             return false;
         }
     }

@@ -134,7 +134,8 @@ bool condition_is_returning(const struct group_resource *r)
 int condition_find(const struct group *g, int node, enum condition condition)
 {
     for (int i = 0; i < group_count_judged(&g->rules); i++) {
-        if (g->node[node].status.resource[i].condition.value == condition) {
+        if (g->node[node].status.resource[i].condition.value == condition &&
+            !g->rules.resource[i].optional) {
             return i;
         }
     }
@@ -144,8 +145,10 @@ int condition_find(const struct group *g, int node, enum condition condition)
 int condition_find_awaited(const struct group *g, int node)
 {
     for (int i = 0; i < group_count_judged(&g->rules); i++) {
-        if (condition_is_returning(&g->node[node].status.resource[i]) ||
-            condition_awaits_report(g, node, i)) {
+        bool is_awaited = condition_is_returning(&g->node[node].status.resource[i]) ||
+                          condition_awaits_report(g, node, i);
+
+        if (is_awaited && !g->rules.resource[i].optional) {
             return i;
         }
     }

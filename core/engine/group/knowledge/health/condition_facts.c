@@ -60,16 +60,21 @@ int condition_find_failed_probe(const struct group *g, int node, int resource)
     return -1;
 }
 
-bool condition_has_failing_probe(const struct group *g, int node, int resource)
+bool condition_has_failed_since(const struct group *g, int node, int resource, int64_t since_ms)
 {
     for (uint32_t left = g->rules.resource[resource].probes; left != 0; left &= left - 1) {
         const struct group_health *health = get_probe(g, node, resource, __builtin_ctz(left));
 
-        if (health != NULL && health->last == GROUP_FAIL) {
+        if (health != NULL && health->last == GROUP_FAIL && has_run_since(health, since_ms)) {
             return true;
         }
     }
     return false;
+}
+
+bool condition_has_failing_probe(const struct group *g, int node, int resource)
+{
+    return condition_has_failed_since(g, node, resource, INT64_MIN);
 }
 
 /* Returns true if the resource has answered a request that was sent at `since_ms` or later. */
@@ -286,7 +291,9 @@ static void track_operation(struct group *g, int node, int resource)
 /* Returns true if a resource that this one may depend on is being restarted. */
 static bool follows_restart(const struct group *g, int node, int resource)
 {
-    for (int i = 0; i < resource && !is_required(g, resource); i++) {
+    bool is_essential = resource < group_count_essential(&g->rules);
+
+    for (int i = 0; i < resource && is_essential; i++) {
         if (!g->rules.resource[i].address &&
             condition_is_returning(&g->node[node].status.resource[i])) {
             return true;
@@ -313,7 +320,9 @@ void condition_update_history(struct group *g, int node, int resource)
         r->history.follows = !has_own_start;
     } else if (r->history.start_ms != 0 && condition_find_awaited_probe(g, node, resource) < 0) {
         r->history.start_ms = r->history.repair_due_ms = 0;
-        start_period_begin(g, node);
+        if (!g->rules.resource[resource].optional) {
+            start_period_begin(g, node);
+        }
     } else if (r->history.follows && condition_find(g, node, CONDITION_FAILED) >= 0) {
         r->history.start_due_ms = r->history.start_ms; /* The awaited restart has failed. */
     }

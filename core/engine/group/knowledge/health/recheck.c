@@ -7,7 +7,7 @@
 
 static bool tests_service(const struct group_probe_rules *rules)
 {
-    return rules->own || rules->custom;
+    return rules->own || (rules->custom && !rules->optional);
 }
 
 /* Returns the bit set of the probes whose failure stands on some node. */
@@ -68,11 +68,25 @@ static uint32_t select_probes(const struct group *g)
         bool may_be_cured = tests_service(rules) || rules->on == GROUP_ON_OWNER ||
                             progress_has_operation(g, DECISION_REPAIR);
 
-        if (has_failed && may_be_cured && !h->resting && rules->role != GROUP_ROLE_ALERT) {
+        if (has_failed && may_be_cured && !h->resting && rules->role != GROUP_ROLE_ALERT &&
+            !rules->optional) {
             probes |= UINT32_C(1) << i;
         }
     }
     return probes;
+}
+
+/* Returns the probes of the resources that a restart has left running. */
+static uint32_t find_spared_probes(const struct group *g)
+{
+    uint32_t probes = 0;
+
+    for (int i = 0; i < g->rules.n_resources; i++) {
+        if (g->operation.restart[i] == GROUP_RESTART_SPARED) {
+            probes |= g->rules.resource[i].probes;
+        }
+    }
+    return probes & ~g->node[g->operation.node].status.unproven_probes;
 }
 
 static void run_probes(struct group *g, struct group_effects *fx, uint32_t probes)
@@ -108,10 +122,10 @@ void recheck_begin(struct group *g, struct group_effects *fx)
         .active = true,
         .began_ms = g->now_ms,
         .due_ms = g->now_ms + (has_step_failed(g) ? GROUP_SILENT_MS : GROUP_LEAVE_MS),
-        .probes = select_probes(g) | starting,
+        .probes = select_probes(g) | starting | find_spared_probes(g),
         .starting = starting,
-        /* A start ends with a status of its own. */
-        .awaits_status = op->step.kind == GROUP_STEP_REMEDIATION,
+        /* A start ends with a status of its own resource. systemd may have stopped others. */
+        .awaits_status = op->step.kind == GROUP_STEP_REMEDIATION || find_spared_probes(g) != 0,
     };
     for (uint32_t left = starting; left != 0; left &= left - 1) {
         int64_t due_ms = start_period_end_ms(g, op->node, __builtin_ctz(left)) + GROUP_LEAVE_MS;
@@ -181,6 +195,16 @@ static uint32_t find_warming_probes(const struct group *g)
     return probes;
 }
 
+static uint32_t find_failing_spared_probes(const struct group *g)
+{
+    uint32_t failing = 0;
+
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        failing |= (uint32_t)(g->node[g->operation.node].health.probe[i].last == GROUP_FAIL) << i;
+    }
+    return failing & find_spared_probes(g);
+}
+
 /* Returns true if a probe has failed just now, on a node that the policy still calls healthy. The
  * policy sees a result only after the event that has brought it. */
 static bool awaits_verdict(const struct group *g)
@@ -211,12 +235,19 @@ bool recheck_advance(struct group *g, struct group_effects *fx)
     }
     bool is_whole =
         node == g->owner ? serving_runs_all(g, node) : g->node[node].health.verdict == GROUP_YES;
+    uint32_t open = find_failing_spared_probes(g);
 
-    if (has_step_failed(g) || !is_whole || find_warming_probes(g) == 0) {
+    if (open != 0 && g->now_ms >= r->began_ms + GROUP_RECONNECT_MS) {
+        return true;
+    }
+    if (open == 0 && !has_step_failed(g) && is_whole) {
+        open = find_warming_probes(g);
+    }
+    if (open == 0) {
         return true;
     }
     if (g->now_ms >= r->repeat_ms) {
-        run_probes(g, fx, find_warming_probes(g));
+        run_probes(g, fx, open);
     }
     return false;
 }

@@ -86,7 +86,7 @@ static bool is_result_outdated(const struct group *g, int node, int probe)
 {
     const struct group_node *n = &g->node[node];
 
-    for (int i = 0; i < g->rules.n_resources && !g->rules.probe[probe].needed; i++) {
+    for (int i = 0; i < group_count_essential(&g->rules) && !g->rules.probe[probe].needed; i++) {
         if (!g->rules.resource[i].address &&
             n->status.resource[i].history.verified_ms > n->health.probe[probe].seen_ms) {
             return true;
@@ -103,7 +103,7 @@ static bool follows_from_status(const struct group *g, int node, int probe)
     bool tests_all = g->rules.probe[probe].role == GROUP_ROLE_CLIENTS;
     bool has_answered = g->rules.reply[n->health.probe[probe].reply].is_error;
 
-    for (int i = 0; i < g->rules.n_resources && !has_answered; i++) {
+    for (int i = 0; i < group_count_essential(&g->rules) && !has_answered; i++) {
         bool is_tested = tests_all || (g->rules.resource[i].probes >> probe & 1) != 0;
         bool runs = n->status.resource[i].status.state == GROUP_RESOURCE_RUNNING &&
                     !belief_is_crash_loop(g, node, i);

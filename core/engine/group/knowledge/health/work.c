@@ -24,7 +24,8 @@ bool work_is_inherited(const struct group *g, int node, int resource)
 static bool is_returning(const struct group *g, int node)
 {
     for (int i = 0; i < group_count_judged(&g->rules); i++) {
-        if (condition_is_returning(&g->node[node].status.resource[i])) {
+        if (condition_is_returning(&g->node[node].status.resource[i]) &&
+            !g->rules.resource[i].optional) {
             return true;
         }
     }

@@ -1,0 +1,10 @@
+-- The shop's unit requires the database, so systemd stops both. The same repair starts both again.
+return scenario "the database hangs under a unit that requires it" {
+    at(10, require_unit("server01", "shop.service", "db.service")),
+    at(60, crash_service("server01", "db.service")),
+    expect.logged { "systemctl stop db", "systemctl start db", "systemctl start shop" },
+    expect.not_logged "restart in place failed",
+    expect.never "a move",
+    expect.outage { at_most = 4 },
+    ends(200),
+}
