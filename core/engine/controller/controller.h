@@ -296,6 +296,9 @@ enum baton_err controller_retry_hook(
 
 /* Returns the readiness checks, which run in rotation except during a move; NULL if disabled. */
 const struct readiness *controller_readiness(const struct controller *controller);
+/* Returns true during a round of all checks at a faster pace: after a start, a move or a finding.
+ */
+bool controller_is_rechecking(const struct controller *controller);
 /* Returns whether a drill has observed where the service keeps its data. GROUP_UNSURE: there is
  * nothing to observe, or the check has not run yet. */
 enum group_answer controller_is_observed(const struct controller *controller);

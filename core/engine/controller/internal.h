@@ -292,7 +292,9 @@ struct ready {
     int64_t requested_ms;     /* when `baton preflight` last had all checks run */
     struct readiness *checks; /* NULL: readiness checks are disabled */
     int64_t every_ms, drilled_ms;
-    int hurried; /* number of checks that are still to run at the pace of the first round */
+    int hurried;      /* number of checks that are still to run at the pace of the first round */
+    int n_findings;   /* failed checks and warning probes, at the last count */
+    int64_t found_ms; /* when a new one has last caused such a round, or 0 */
     readiness_fact_fn *fact;
     void *fact_arg;
     bool certificates;
@@ -619,6 +621,8 @@ void readiness_loop_stop(struct controller *c);
 bool readiness_state_has_recovered(const struct controller *c, const struct readiness_item *item);
 /* Runs the next round of checks quickly, because the configuration of a server may have changed. */
 void readiness_state_hurry(struct controller *c);
+/* Hurries the checks after a new finding, because its cause may fail others too. */
+void readiness_state_follow_findings(struct controller *c);
 /* Returns true, with the reason, if `node` fails a check that the owner does not fail. */
 bool readiness_state_find_failure(const struct controller *c, int node, char why[GROUP_TEXT_MAX]);
 /* Describes, by node, a check that fails there and not on the owner; "" if there is none. A result

@@ -278,6 +278,7 @@ static void on_retry_timer(void *arg, uint64_t request, const struct world_resul
     (void)request;
     (void)result;
     c->ready.fact_timer = controller_start_timer(c, READY_FACT_MS, on_retry_timer, c);
+    readiness_state_follow_findings(c);
     for (int i = 0; i < readiness_count(c->ready.checks) && !is_group_busy(c); i++) {
         const struct readiness_item *item = readiness_get_item(c->ready.checks, i);
         bool of_etcd = c->ready.etcd && i < READINESS_ETCD_ACCESS;

@@ -63,6 +63,42 @@ static void repeat_checks(struct controller *c)
     readiness_state_hurry(c);
 }
 
+bool controller_is_rechecking(const struct controller *controller)
+{
+    const struct ready *ready = &controller->ready;
+
+    return ready->checks != nullptr && (!ready->reported || ready->hurried > 0);
+}
+
+static int count_findings(const struct controller *c)
+{
+    const struct group *g = c->group;
+    int count = readiness_summary(c->ready.checks).fail;
+
+    for (const struct group_node *node = g->node; node < g->node + g->n_nodes; node++) {
+        for (int i = 0; i < g->rules.n_probes; i++) {
+            count += group_probe_warns(&g->rules, &node->health.probe[i]);
+        }
+    }
+    return count;
+}
+
+void readiness_state_follow_findings(struct controller *c)
+{
+    struct ready *ready = &c->ready;
+    int64_t now_ms = world_now_ms(c->world);
+    int count = count_findings(c);
+    bool has_run = controller_is_rechecking(c) || now_ms - ready->requested_ms < 2 * READY_FACT_MS;
+    /* A finding that flaps must not keep the nodes busy. */
+    bool is_too_soon = ready->found_ms != 0 && now_ms - ready->found_ms < ready->every_ms / 2;
+
+    if (count > ready->n_findings && !has_run && !is_too_soon) {
+        ready->found_ms = now_ms;
+        readiness_state_hurry(c);
+    }
+    ready->n_findings = count;
+}
+
 void readiness_state_handle_record(struct controller *c, const struct group_record *record)
 {
     bool has_moved = record->kind == GROUP_REC_MOVE_END && record->outcome == (int)GROUP_OK;
