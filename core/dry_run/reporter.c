@@ -102,7 +102,27 @@ static void read_status(struct reporter *r, json_t *status)
     r->report.says_ok = level == HEADLINE_OK;
 }
 
-static void read_messages(struct reporter *r, struct world *world)
+/* No message says when a server returns that a failure has left behind, so those don't count. */
+static void read_losses(struct reporter *r, const struct group *g, const json_t *message)
+{
+    const char *subject = json_text_at(message, "subject"), *body = json_text_at(message, "why");
+    const char *ended = strstr(body, "No longer true: ");
+    bool warns = strstr(subject, " at risk") != nullptr || strstr(subject, " FAILED;") != nullptr ||
+                 strstr(subject, " cancelled;") != nullptr;
+
+    for (int node = 0; node < g->n_nodes; node++) {
+        char advice[2 * GROUP_NAME_MAX];
+
+        snprintf(advice, sizeof advice, "%s: until then it can't take over", g->node[node].name);
+        if (warns && strstr(body, advice) != nullptr) {
+            r->report.warned |= 1u << node;
+        } else if (ended != nullptr && strstr(ended, g->node[node].name) != nullptr) {
+            r->report.warned &= ~(1u << node);
+        }
+    }
+}
+
+static void read_messages(struct reporter *r, const struct group *g, struct world *world)
 {
     json_t *messages = topic_take_messages(&r->topics, world->ops->wall_ms(world)), *message;
     size_t i;
@@ -115,6 +135,7 @@ static void read_messages(struct reporter *r, struct world *world)
                            strstr(subject, "resolved: slow") != NULL ||
                            strstr(subject, " after ") != NULL;
 
+        read_losses(r, g, message);
         if (strcmp(json_text_at(message, "phase"), "planned") != 0) {
             r->report.messages++;
             r->report.resolved |= ends_outage && says_up;
@@ -134,14 +155,16 @@ static struct promise_report read_report(
         json_t *status = topic_update(&r->topics, controller, r->recent, world, false);
 
         read_status(r, status);
-        read_messages(r, world);
+        read_messages(r, controller_group(controller), world);
         json_decref(status);
     }
     report = r->report;
     report.metric_ms = controller_sum_outages(controller) - r->metric_ms;
     r->metric_ms = controller_sum_outages(controller);
-    r->report = (struct promise_report){
-        .says_up = report.says_up, .says_down = report.says_down, .says_ok = report.says_ok};
+    r->report = (struct promise_report){.says_up = report.says_up,
+                                        .says_down = report.says_down,
+                                        .says_ok = report.says_ok,
+                                        .warned = report.warned};
     return report;
 }
 

@@ -33,6 +33,7 @@ struct replay {
     bool is_down, is_degraded, is_blocked, is_drilling, is_stopped;
     bool is_interrupted;         /* see struct replay_state */
     bool is_observing;           /* the drill restarts the service, and has made no move yet */
+    bool has_repaired;           /* that restart has needed a repair */
     char fenced[GROUP_NAME_MAX]; /* the node that the drill has fenced */
 };
 
@@ -136,9 +137,14 @@ static void add_outage(json_t *incident, int64_t ms)
         incident, "outage_ms", json_integer(json_int_at(incident, "outage_ms") + ms));
 }
 
-/* Opens a failure. Planned work that is in progress becomes one. */
+/* Opens a failure. Planned work that is in progress becomes one. A drill that has passed is over,
+ * even if not all probes have answered since its last move. */
 static void open_failure(struct replay *r, const char *cause)
 {
+    if (is(json_text_at(r->service, "verdict"), "passed")) {
+        end_incident(r, r->service);
+        r->service = nullptr;
+    }
     if (r->service != NULL) {
         json_object_set_new(r->service, "kind", json_string("failure"));
     } else if (can_relapse(r, r->now_ms)) {
@@ -194,6 +200,9 @@ static void end_service_if_settled(struct replay *r)
     r->settled_ms = r->now_ms;
     r->service = NULL;
     r->is_interrupted = false;
+    if (json_object_get(incident, "verdict") != nullptr) {
+        r->last_failure = nullptr; /* The next failure is no part of this work. */
+    }
     json_object_foreach(r->maintenances, node, maintenance)
     {
         if (maintenance == incident) {
@@ -223,7 +232,8 @@ static bool is_repaired_outage(const struct replay *r, const struct span *span)
     bool is_older =
         span->is_at_least || span->began_ms + SAME_MOMENT_MS < json_int_at(r->service, "began_ms");
 
-    return is_planned_move_running(r) && r->move_kind == GROUP_MOVE_REMEDIATION && is_older;
+    return is_planned_move_running(r) && r->move_kind == GROUP_MOVE_REMEDIATION && is_older &&
+           !r->is_observing;
 }
 
 /* Returns the part of the outage that no earlier one covers. A span in which the service was up
@@ -410,11 +420,17 @@ static void begin_move(struct replay *r, const struct replay_record *record)
         r->move = r->pause;
         return;
     }
+    r->move_kind = kind;
+    /* The drill's verdict will say whether it has needed this repair or has failed. */
+    if (r->is_observing && (kind == GROUP_MOVE_REMEDIATION || kind == GROUP_MOVE_RESTORE)) {
+        r->has_repaired = true;
+        r->move = r->service;
+        return;
+    }
     if (r->is_observing && r->is_degraded) {
         open_failure(r, record->text);
     }
-    r->is_observing = false;
-    r->move_kind = kind;
+    r->is_observing = r->has_repaired = false;
     /* A remediation joins the failure that has caused it, if there is one. */
     if (is_planned || by_operator || kind == GROUP_MOVE_REMEDIATION) {
         open_planned(r, record->text);
@@ -448,7 +464,7 @@ static void end_move(struct replay *r, const struct replay_record *record)
         if (group_move_changes_owner(kind) && is(record->node, r->owner) && !r->is_stopped) {
             open_failure(r, record->text);
             r->is_degraded = true;
-        } else if (is_planned_move_running(r)) {
+        } else if (is_planned_move_running(r) && !r->is_observing) {
             fail_work(r->move);
         }
     } else { /* shadow mode */
@@ -534,7 +550,7 @@ static void begin_maintenance(struct replay *r, const struct replay_record *reco
 
 static void end_drill(struct replay *r)
 {
-    r->is_drilling = r->is_observing = false;
+    r->is_drilling = r->is_observing = r->has_repaired = false;
     r->fenced[0] = '\0';
 }
 
@@ -566,11 +582,23 @@ static void fail_drill(struct replay *r, const char *finding)
         end_incident(r, r->last_service);
         return;
     }
-    if (r->is_degraded || r->is_down) {
+    if (r->is_degraded || r->is_down || r->has_repaired) {
         open_failure(r, finding);
     }
     add_action(r->service, strdup(finding));
     fail_work(r->service);
+    end_drill(r);
+}
+
+/* A drill may have begun while the last failure was not over. */
+static void pass_drill(struct replay *r, const char *result)
+{
+    if (is_failure(r->service)) {
+        add_action(r->service, text_format_alloc("a drill passed: %s", result));
+    } else {
+        json_object_set_new(r->service, "action", text_to_json(result));
+        json_object_set_new(r->service, "verdict", json_string("passed"));
+    }
     end_drill(r);
 }
 
@@ -583,9 +611,7 @@ static void apply_drill(struct replay *r, const struct replay_record *record)
         open_planned(r, cause);
         r->is_drilling = r->is_observing = true;
     } else if (is(record->name, group_drill_phase_name(GROUP_DRILL_DONE)) && r->is_drilling) {
-        json_object_set_new(r->service, "action", text_to_json(record->text));
-        json_object_set_new(r->service, "verdict", json_string("passed"));
-        end_drill(r);
+        pass_drill(r, record->text);
     } else if (is(record->name, group_drill_phase_name(GROUP_DRILL_FAILED))) {
         fail_drill(r, record->text);
     }

@@ -13,9 +13,25 @@
 #define STUCK_MS    120000 /* after this time, Baton will hardly end a failure by itself */
 #define ACTIONS_MAX 12
 
-/* The failure continues the group's suspected one, and the planned work that has led to it. */
+/* Returns true if the entry has had an incident of the history, and `history` is not that. */
+static bool has_other_history(const struct entry *entry, const json_t *history)
+{
+    return entry->now.history_id != 0 && entry->now.history_id != get_integer(history, "id");
+}
+
+/* The repair after a failed move is a new incident of the history, but has that move's cause. */
+static bool has_led_to(const struct entry *work, const json_t *history)
+{
+    bool is_failed_move = strcmp(work->verdict, "failed") == 0 && strcmp(work->work, "drill") != 0;
+
+    return is_failed_move || !has_other_history(work, history);
+}
+
+/* The failure continues the group's suspected one, and the planned work that has led to it. Other
+ * work keeps its own message. */
 static struct topic *open_failure(
-    struct topics *open, const char *group, const char *server, const char *cause, int64_t wall_ms)
+    struct topics *open, const char *group, const struct recent *recent, const char *server,
+    const char *cause, int64_t wall_ms)
 {
     struct topic *planned = topic_find(open, TOPIC_PLANNED, group, NULL);
     struct topic *suspected = topic_find(open, TOPIC_SUSPECTED, group, NULL);
@@ -32,9 +48,12 @@ static struct topic *open_failure(
         LL_DELETE(suspected->entries, entry);
         LL_APPEND(failure->entries, entry);
     }
-    if (planned != NULL) {
-        const struct entry *work = topic_get_entry(planned, group);
 
+    struct entry *work = topic_get_entry(planned, group);
+
+    if (work != nullptr && !has_led_to(work, recent_find_incident(recent, wall_ms))) {
+        work->is_over = true;
+    } else if (work != nullptr) {
         json_array_extend(entry->actions, work->actions);
         text_copy(entry->work, sizeof entry->work, work->work);
         topic_drop_entry(planned, group);
@@ -158,6 +177,23 @@ static void copy_history(struct entry *entry, const json_t *history)
     }
 }
 
+void failure_note_successor(
+    struct topics *open, const struct controller *controller, const struct recent *recent)
+{
+    const char *group = controller_group(controller)->name;
+    struct entry *entry = topic_get_entry(topic_find(open, TOPIC_FAILURE, group, nullptr), group);
+    const json_t *history = recent_find_incident(recent, INT64_MAX);
+
+    if (entry == nullptr || history == nullptr || !has_other_history(entry, history)) {
+        return;
+    }
+    if (is_failure(history)) {
+        entry->is_over = entry->is_planned || entry->verdict[0] != '\0';
+    } else {
+        entry->is_over = controller_drill_state(controller)->phase != CONTROLLER_DRILL_NONE;
+    }
+}
+
 void failure_read_history(
     struct topic *topic, const struct controller *controller, const struct recent *recent)
 {
@@ -166,7 +202,7 @@ void failure_read_history(
     struct entry *entry = topic_get_entry(topic, g->name);
     const json_t *history = find_history(topic, entry, recent);
 
-    if (topic->kind == TOPIC_RISK || history == NULL) {
+    if (topic->kind == TOPIC_RISK || entry->is_over || history == NULL) {
         return;
     }
     copy_history(entry, history);
@@ -315,7 +351,7 @@ static struct topic *assign_record(
         return failure;
     }
     if ((has_failed && (is_work || ends_drill)) || (is_notice && is_alarm)) {
-        return open_failure(open, g->name, server, cause, g->wall_ms);
+        return open_failure(open, g->name, recent, server, cause, g->wall_ms);
     }
     if (is_notice && record->notice == GROUP_NOTICE_DOWN) {
         suspect_failure(open, g->name, server, cause, g->wall_ms);
@@ -339,6 +375,7 @@ void topic_add_record(
     if (!is_notice && record->kind != GROUP_REC_STEP_END) {
         return;
     }
+    failure_note_successor(open, controller, recent);
     topic = assign_record(open, controller, recent, record);
     entry = topic_get_entry(topic, g->name);
     if (entry == NULL) {
@@ -435,7 +472,7 @@ static struct topic *confirm_failure(
     if (needs_person || is_long_outage(status) || is_long_start(g) ||
         get_age_ms(entry->began_ms, wall_ms) >= EXCUSED_MS ||
         get_age_ms(entry->excused_ms, wall_ms) >= SUSPECT_MS) {
-        return open_failure(open, g->name, server, cause, wall_ms);
+        return open_failure(open, g->name, recent, server, cause, wall_ms);
     }
     return NULL;
 }
@@ -502,7 +539,7 @@ void failure_update(
         note_writers(topic, g);
     }
     if (is_served) {
-        entry->is_down = entry->sent_down = false;
+        entry->is_down = false;
     }
     if (has_trouble) {
         track_worsening(topic, g, recent, status, wall_ms);

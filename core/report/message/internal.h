@@ -54,8 +54,9 @@ struct entry {
     bool is_planned; /* its topic is no failure */
     char verdict[8];
 
+    bool is_over; /* the next incident has begun; this one only waits for its last message */
     bool is_down;
-    bool sent_down;               /* the last message has named the present outage */
+    bool sent_down;               /* the last message has named an outage */
     bool is_stalled;              /* the trouble lasts, and Baton waits for a person */
     bool is_blind;                /* see failure_update */
     char writers[GROUP_TEXT_MAX]; /* the servers that have run the service at once */
@@ -66,15 +67,24 @@ struct entry {
     struct entry *next;
 };
 
+enum warning_rank : int64_t {
+    WARNING_MINOR,
+    WARNING_FAILOVER, /* a failover may not work */
+    WARNING_URGENT,   /* clients feel it, or a standby is lost */
+};
+
 /* One of a risk's problems. Each is followed separately, so that none hides another. */
 struct warning {
     char key[GROUP_TEXT_MAX]; /* its code and item */
     char item[GROUP_TEXT_MAX], cause[TOPIC_TEXT_MAX];
     int64_t began_ms, seen_ms; /* when it was first and last in a list, or could not be checked */
+    int64_t sent_ms;           /* of the message that has announced it, and its companions */
+    int64_t patience_ms;       /* it has flapped, and must stay away for this much longer */
+    enum warning_rank rank;
     json_t *groups;    /* those that have listed it; false if only their outage holds up its end */
     bool is_due;       /* it has lasted long enough for a message */
     bool is_reported;  /* a message has named it */
-    bool is_announced; /* that was a message of this risk, so its end needs one too */
+    bool is_announced; /* that was no failure's message, so its end needs one too */
     struct warning *next;
 };
 
@@ -94,6 +104,7 @@ struct topic {
     /* Of a risk: */
     struct warning *warnings;
     json_t *ended; /* the causes of the announced warnings that have ended since the last message */
+    bool owes_end; /* one of those was the last of its incident */
     char code[GROUP_NAME_MAX]; /* that all its warnings have had, or "" */
 
     struct topic *next;
@@ -110,7 +121,8 @@ static inline int64_t get_age_ms(int64_t then_ms, int64_t wall_ms)
 /* ---- topic.c ---- */
 
 struct topic *topic_add(struct topics *open, enum topic_kind kind);
-/* Returns the newest topic of this kind for the group and server; NULL matches any. */
+/* Returns the newest topic of this kind for the group and server; NULL matches any. A group
+ * whose part of a topic is over does not match. */
 struct topic *topic_find(
     const struct topics *open, enum topic_kind kind, const char *group, const char *server);
 /* Adds the group to the topic about the server, which is opened if need be, and returns that. */
@@ -134,6 +146,9 @@ const char *topic_find_side_repair(const struct group *g);
 
 /* Returns true for a problem of the service itself, as opposed to one of its next failover. */
 bool failure_includes(const json_t *problem);
+/* Marks the group's failure as over, if the history has begun an incident that is no part of it. */
+void failure_note_successor(
+    struct topics *open, const struct controller *controller, const struct recent *recent);
 /* Copies the kind, cause and outage of the group's incident from the history. */
 void failure_read_history(
     struct topic *topic, const struct controller *controller, const struct recent *recent);
@@ -151,14 +166,24 @@ const char *failure_take_phase(struct topic *topic, int64_t wall_ms);
 /* Returns the risk's warning with this key, which is added if need be. */
 struct warning *risk_get_warning(struct topic *risk, const char *key, int64_t wall_ms);
 void risk_drop_warning(struct topic *risk, struct warning *warning);
+/* Returns true if the risk reminds of a state that somebody has asked for. */
+bool risk_is_reminder(const struct topic *risk);
 /* Opens or continues the group's risks, from the problems in its status. */
 void risk_update(
     struct topics *open, const struct controller *controller, const json_t *status,
     int64_t wall_ms);
+
+/* ---- warnings.c ---- */
+
+/* Notes that the warning is listed now. One that has returned must stay away for longer. */
+void warnings_note_seen(
+    struct topics *open, const struct topic *risk, struct warning *warning, int64_t wall_ms);
+/* Removes the warnings that have ended, and leaves their causes for a message. */
+void warnings_remove_ended(struct topics *open, int64_t wall_ms);
 /* Like failure_take_phase, for a risk. */
-const char *risk_take_phase(struct topic *risk, int64_t wall_ms);
-/* Notes that a message about the failure has listed the present problems of its groups. */
-void risk_mark_listed(struct topics *open, const struct topic *failure);
+const char *warnings_take_phase(struct topics *open, struct topic *risk, int64_t wall_ms);
+/* Notes that a message about the topic, which is no risk, has listed the problems of its groups. */
+void warnings_mark_listed(struct topics *open, const struct topic *topic, int64_t wall_ms);
 
 /* ---- message.c ---- */
 
@@ -169,6 +194,8 @@ json_t *message_describe(const struct topic *topic, const char *phase, int64_t w
 
 /* Returns a new string: the groups, their state, the topic, and whether to act. */
 char *subject_format(const struct topic *topic, const char *phase);
+/* Returns true if a subject says that a problem with this code endangers a failover. */
+bool subject_is_about_failover(const char *code);
 /* Returns true if the group's service is down, and Baton is working on it and needs nobody. */
 bool subject_advises_waiting(const struct topic *topic, const struct entry *entry);
 /* Shortens the longest names in the subject until it fits. Returns false if that is not enough. */

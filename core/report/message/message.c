@@ -90,7 +90,10 @@ static void add_group(
         add_data_warning(out, entry);
     }
     /* The problem of a maintenance says all that its reminder would. */
-    if ((!add_problems(out, entry, headline) && !is_reminder) || is_end) {
+    bool lacks_cause = !add_problems(out, entry, headline) && !is_reminder;
+    bool lists_ended = is_risk && strcmp(phase, "begin") != 0 && json_array_size(topic->ended) > 0;
+
+    if ((lacks_cause && !lists_ended) || is_end) {
         bool has_ended = is_risk && strcmp(phase, "end") == 0;
 
         text_append(out, "  %s: %s\n", has_ended ? "No longer true" : "Cause", entry->cause);

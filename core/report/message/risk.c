@@ -6,6 +6,7 @@
 
 #define DELAY_MS 30000 /* a quick reboot of a standby sends no message */
 #define AWAIT_MS 45000 /* for the next message of a failure that Baton does not work on */
+#define ROUND_MS 90000 /* for the other checks, of which more may fail for the same cause */
 
 static const json_t *find_problem(const json_t *status, const char *code, const char *server)
 {
@@ -29,10 +30,19 @@ static const json_t *find_impairment(const json_t *status, const char *server)
 
 /* Returns true for a state that somebody has asked for, that has no message about planned work, and
  * that is easily forgotten. */
+static bool is_reminder_code(const char *code)
+{
+    return strcmp(code, "change-pending") == 0 || strcmp(code, "on-controller") == 0;
+}
+
 static bool needs_reminder(const json_t *problem)
 {
-    return member_equals(problem, "code", "change-pending") ||
-           member_equals(problem, "code", "on-controller");
+    return is_reminder_code(get_string(problem, "code"));
+}
+
+bool risk_is_reminder(const struct topic *risk)
+{
+    return is_reminder_code(risk->code);
 }
 
 static bool is_risk(const json_t *problem)
@@ -75,7 +85,6 @@ static void track_warning(struct warning *warning, const char *group, int64_t wa
         warning->is_reported = warning->is_due = false;
     }
     json_object_set_new(warning->groups, group, json_true());
-    warning->seen_ms = wall_ms;
 }
 
 /* Returns true if a group of the failure stays in trouble, so that no message may follow soon. */
@@ -107,7 +116,9 @@ static bool awaits_failure(
     if (is_stalled(failure) && get_age_ms(warning->began_ms, warning->seen_ms) >= AWAIT_MS) {
         return false;
     }
-    if (server[0] != '\0' && strcmp(failure->server, server) == 0) {
+    bool is_ending = get_age_ms(failure->active_ms, warning->seen_ms) > 0;
+
+    if (is_ending || (server[0] != '\0' && strcmp(failure->server, server) == 0)) {
         return true;
     }
     return get_age_ms(failure->began_ms, warning->began_ms) < DELAY_MS;
@@ -116,11 +127,40 @@ static bool awaits_failure(
 /* A warning's subject would call that gap an outage. A long one ceases to count as "moving". */
 static bool is_interrupted_by_plan(const json_t *status)
 {
-    return !member_equals(status, "serves", "yes") && find_problem(status, "moving", NULL) != NULL;
+    bool is_planned = find_problem(status, "moving", nullptr) != nullptr ||
+                      has_text(find_problem(status, "drill", nullptr), "effect");
+
+    return is_planned && !member_equals(status, "serves", "yes");
+}
+
+static enum warning_rank rank_problem(const json_t *status, const json_t *problem)
+{
+    const char *code = get_string(problem, "code");
+
+    if (member_is_true(problem, "refuses_clients") || strcmp(code, "mail-blocked") == 0 ||
+        problem == find_impairment(status, get_string(problem, "subject"))) {
+        return WARNING_URGENT;
+    }
+    return subject_is_about_failover(code) ? WARNING_FAILOVER : WARNING_MINOR;
+}
+
+/* Returns true while a drill or a round of checks may find more that has the warning's cause. */
+static bool awaits_findings(
+    const struct controller *controller, const json_t *problem, const struct warning *warning)
+{
+    if (warning->rank == WARNING_URGENT && !member_equals(problem, "code", "check-failed")) {
+        return false;
+    }
+    if (controller_drill_state(controller)->phase != CONTROLLER_DRILL_NONE) {
+        return true;
+    }
+    return controller_is_rechecking(controller) &&
+           get_age_ms(warning->began_ms, warning->seen_ms) < ROUND_MS;
 }
 
 static void add_problem(
-    struct topics *open, const json_t *status, const json_t *problem, int64_t wall_ms)
+    struct topics *open, const struct controller *controller, const json_t *status,
+    const json_t *problem, int64_t wall_ms)
 {
     const char *group = get_string(status, "name"), *cause = get_string(problem, "cause");
     const char *server = get_string(problem, "subject"), *item = get_string(problem, "item");
@@ -154,14 +194,17 @@ static void add_problem(
         risk->code[0] = '\0';
     }
     track_warning(warning, group, wall_ms);
+    warnings_note_seen(open, risk, warning, wall_ms);
     if (warning->is_reported) {
         return;
     }
+    warning->rank = rank_problem(status, problem);
     text_copy(warning->item, sizeof warning->item, item);
     text_copy(warning->cause, sizeof warning->cause, cause);
     if (get_age_ms(warning->began_ms, wall_ms) >=
             (needs_reminder(problem) ? MESSAGE_REMINDER_MS : DELAY_MS) &&
-        !awaits_failure(open, group, server, warning) && !is_interrupted_by_plan(status)) {
+        !awaits_failure(open, group, server, warning) && !is_interrupted_by_plan(status) &&
+        !awaits_findings(controller, problem, warning)) {
         warning->is_due = true;
     }
     if (warning->is_due || !risk->is_announced) {
@@ -217,7 +260,11 @@ static void keep_unchecked(
         bool is_own = json_object_get(warning->groups, get_string(status, "name")) != NULL;
         bool stands = !has_results || lacks_result(status, risk->server, warning->item);
 
-        if (is_own && stands && warning->is_reported) {
+        /* One that has flapped is away for long, and must not begin its wait at each move. */
+        bool is_away =
+            warning->patience_ms > 0 && get_age_ms(warning->seen_ms, wall_ms) >= REPLAY_RELAPSE_MS;
+
+        if (is_own && stands && warning->is_reported && !is_away) {
             warning->seen_ms = risk->active_ms = wall_ms;
         }
     }
@@ -265,7 +312,7 @@ void risk_update(
     json_array_foreach(json_object_get(status, "problems"), i, problem)
     {
         if (is_risk(problem)) {
-            add_problem(open, status, problem, wall_ms);
+            add_problem(open, controller, status, problem, wall_ms);
         }
     }
     EACH(topic, open->first)
@@ -276,64 +323,5 @@ void risk_update(
     }
     if (!member_equals(status, "serves", "yes")) {
         note_returns(open, status);
-    }
-}
-
-static void remove_ended(struct topic *risk, int64_t wall_ms)
-{
-    for (struct warning *warning = risk->warnings, *next; warning != NULL; warning = next) {
-        next = warning->next;
-        if (get_age_ms(warning->seen_ms, wall_ms) < REPLAY_RELAPSE_MS) {
-            continue;
-        }
-        if (warning->is_announced) {
-            json_array_append_new(risk->ended, text_to_json(warning->cause));
-        }
-        risk_drop_warning(risk, warning);
-    }
-}
-
-const char *risk_take_phase(struct topic *risk, int64_t wall_ms)
-{
-    bool is_due = false, is_settled = true;
-    struct warning *warning;
-
-    remove_ended(risk, wall_ms);
-    EACH(warning, risk->warnings)
-    {
-        if (!warning->is_reported) {
-            is_due = is_due || warning->is_due;
-            is_settled = false;
-        } else if (get_age_ms(warning->seen_ms, wall_ms) >= TOPIC_STALE_MS) {
-            is_settled = false; /* It may be ending too. */
-        }
-    }
-    if (!is_due) {
-        bool has_ended = json_array_size(risk->ended) > 0;
-
-        return has_ended && is_settled && risk->warnings != NULL ? "update" : NULL;
-    }
-    EACH(warning, risk->warnings)
-    {
-        warning->is_reported = warning->is_announced = true;
-    }
-    return "begin";
-}
-
-void risk_mark_listed(struct topics *open, const struct topic *failure)
-{
-    const struct topic *topic;
-    const struct entry *entry;
-    struct warning *warning;
-
-    EACH(topic, open->first)
-    {
-        EACH(warning, topic->warnings)
-        {
-            EACH(entry, failure->entries)
-            {
-                warning->is_reported |= json_object_get(warning->groups, entry->group) != NULL;
-            }
-        }
     }
 }

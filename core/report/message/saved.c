@@ -30,6 +30,7 @@ static const struct field topic_fields[] = {
     FIELD(topic, "worse", FLAG, is_worse),
     FIELD(topic, "unrepaired", FLAG, is_unrepaired),
     FIELD(topic, "ended", LIST, ended),
+    FIELD(topic, "owes_end", FLAG, owes_end),
     FIELD(topic, "code", TEXT, code),
     {0},
 };
@@ -44,6 +45,7 @@ static const struct field entry_fields[] = {
     FIELD(entry, "at_most", FLAG, is_at_most),
     FIELD(entry, "unmeasured", FLAG, is_at_least),
     FIELD(entry, "was_down", FLAG, is_unknown),
+    FIELD(entry, "over", FLAG, is_over),
     FIELD(entry, "is_down", FLAG, is_down),
     FIELD(entry, "told_down", FLAG, sent_down),
     FIELD(entry, "stalled", FLAG, is_stalled),
@@ -63,6 +65,9 @@ static const struct field warning_fields[] = {
     FIELD(warning, "cause", TEXT, cause),
     FIELD(warning, "began_ms", NUMBER, began_ms),
     FIELD(warning, "seen_ms", NUMBER, seen_ms),
+    FIELD(warning, "sent_ms", NUMBER, sent_ms),
+    FIELD(warning, "patience_ms", NUMBER, patience_ms),
+    FIELD(warning, "rank", NUMBER, rank),
     FIELD(warning, "groups", LIST, groups),
     FIELD(warning, "due", FLAG, is_due),
     FIELD(warning, "reported", FLAG, is_reported),
@@ -143,6 +148,7 @@ static json_t *write_topic(const struct topic *topic, const char *group)
     if (group != NULL) {
         json_object_del(object, "active_ms");
         json_object_del(object, "ended");
+        json_object_del(object, "owes_end");
     }
     json_object_set_new(object, "kind", json_string(kind_names[topic->kind]));
     json_object_set_new(object, "groups", entries);

@@ -43,6 +43,11 @@ static int find_words(const char *code)
         NAMES_OF(warning_words, sizeof warning_words / sizeof warning_words[0]), code);
 }
 
+bool subject_is_about_failover(const char *code)
+{
+    return find_words(code) < 0 || strcmp(code, "local-data") == 0;
+}
+
 static int rank_state(const struct entry *entry)
 {
     if (strstr(entry->now.state, "DOWN") != NULL) {

@@ -68,6 +68,8 @@ void topic_clear(struct topics *open)
     while (open->first != NULL) {
         drop_topic(open, open->first);
     }
+    json_decref(open->departures);
+    open->departures = nullptr;
 }
 
 struct topic *topic_find(
@@ -77,7 +79,8 @@ struct topic *topic_find(
 
     EACH(topic, open->first)
     {
-        bool has_group = group == NULL || topic_get_entry(topic, group) != NULL;
+        const struct entry *entry = group != nullptr ? topic_get_entry(topic, group) : nullptr;
+        bool has_group = group == nullptr || (entry != nullptr && !entry->is_over);
         bool has_server = server == NULL || strcmp(topic->server, server) == 0;
 
         if (has_group && has_server && topic->kind == kind) {
@@ -89,9 +92,15 @@ struct topic *topic_find(
 
 bool topic_has_group(const struct topics *open, const char *group)
 {
-    return topic_find(open, TOPIC_FAILURE, group, NULL) != NULL ||
-           topic_find(open, TOPIC_SUSPECTED, group, NULL) != NULL ||
-           topic_find(open, TOPIC_PLANNED, group, NULL) != NULL;
+    const struct topic *topic;
+
+    EACH(topic, open->first)
+    {
+        if (topic->kind != TOPIC_RISK && topic_get_entry(topic, group) != nullptr) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool topic_needs_update(const struct topics *open, const char *group, int64_t wall_ms)
@@ -109,8 +118,9 @@ struct topic *topic_join(
     struct topic *topic = topic_find(open, kind, NULL, server);
     bool is_too_old = topic != NULL && kind == TOPIC_FAILURE &&
                       get_age_ms(topic->opened_ms, wall_ms) > TOPIC_JOIN_MS;
+    const struct entry *earlier = topic_get_entry(topic, group);
 
-    if (topic == NULL || is_too_old) {
+    if (topic == NULL || is_too_old || (earlier != nullptr && earlier->is_over)) {
         topic = topic_add(open, kind);
         text_copy(topic->server, sizeof topic->server, server);
         topic->began_ms = topic->opened_ms = wall_ms;
@@ -193,8 +203,13 @@ json_t *topic_update(
     char *headline = headline_format(status, true);
     struct topic *topic;
 
+    failure_note_successor(open, controller, recent);
     failure_update(open, g, recent, status, in_pool && is_cut_off, wall_ms);
     risk_update(open, controller, status, wall_ms);
+
+    bool has_trouble = topic_find(open, TOPIC_FAILURE, g->name, nullptr) != nullptr ||
+                       topic_find(open, TOPIC_SUSPECTED, g->name, nullptr) != nullptr;
+
     EACH(topic, open->first)
     {
         struct entry *entry = topic_get_entry(topic, g->name);
@@ -202,7 +217,12 @@ json_t *topic_update(
         if (entry == NULL) {
             continue;
         }
-        if (is_worked_on && topic->kind == TOPIC_PLANNED) {
+        /* A subject gives the present state, which must not seem to be the result of this work. */
+        bool is_work = topic->kind == TOPIC_PLANNED && entry->now.history_id != 0;
+
+        if (is_worked_on && (topic->kind == TOPIC_PLANNED || entry->is_over)) {
+            topic->active_ms = wall_ms;
+        } else if (has_trouble && (is_work || entry->is_over)) {
             topic->active_ms = wall_ms;
         }
         note_status(entry, headline, status, wall_ms);
@@ -240,38 +260,52 @@ void topic_remove_group(struct topics *open, const char *group)
 }
 
 /* Returns the phase of the topic's message that is due, or NULL. */
-static const char *take_phase(struct topic *topic, bool has_ended, int64_t wall_ms)
+static const char *take_phase(
+    struct topics *open, struct topic *topic, bool has_ended, int64_t wall_ms)
 {
+    if (topic->kind == TOPIC_RISK && !has_ended) {
+        return warnings_take_phase(open, topic, wall_ms);
+    }
     if (has_ended && topic->is_announced) {
         return "end";
     }
     if (topic->kind == TOPIC_FAILURE) {
         return failure_take_phase(topic, wall_ms);
     }
-    if (has_ended) {
-        return topic->kind == TOPIC_PLANNED ? "planned" : NULL;
+    return has_ended && topic->kind == TOPIC_PLANNED ? "planned" : NULL;
+}
+
+static bool can_relapse(const struct topic *topic)
+{
+    const struct entry *entry = topic->entries;
+
+    while (entry != nullptr && entry->is_over) {
+        entry = entry->next;
     }
-    return topic->kind == TOPIC_RISK ? risk_take_phase(topic, wall_ms) : NULL;
+    return topic->kind != TOPIC_PLANNED && (entry != nullptr || topic->entries == nullptr);
 }
 
 json_t *topic_take_messages(struct topics *open, int64_t wall_ms)
 {
     json_t *messages = json_array();
 
+    warnings_remove_ended(open, wall_ms);
     for (struct topic *topic = open->first, *next; topic != NULL; topic = next) {
         bool is_failure = topic->kind == TOPIC_FAILURE;
-        int64_t quiet_ms = topic->kind == TOPIC_PLANNED ? PLANNED_QUIET_MS : REPLAY_RELAPSE_MS;
-        bool has_ended = get_age_ms(topic->active_ms, wall_ms) >= quiet_ms;
+        int64_t quiet_ms = can_relapse(topic) ? REPLAY_RELAPSE_MS : PLANNED_QUIET_MS;
+        bool has_ended =
+            get_age_ms(topic->active_ms, wall_ms) >= quiet_ms && topic->warnings == nullptr;
         bool owes_end = is_failure && !topic->is_announced;
-        const char *phase = take_phase(topic, has_ended, wall_ms);
+        const char *phase = take_phase(open, topic, has_ended, wall_ms);
 
         if (phase != NULL && topic->entries != NULL) {
             json_array_append_new(messages, message_describe(topic, phase, wall_ms));
             json_array_clear(topic->ended);
             topic->is_announced = true;
+            topic->owes_end = false;
         }
-        if (phase != NULL && is_failure) {
-            risk_mark_listed(open, topic);
+        if (phase != NULL && topic->kind != TOPIC_RISK) {
+            warnings_mark_listed(open, topic, wall_ms);
         }
         next = topic->next;
         if (has_ended && !owes_end) {

@@ -3,8 +3,9 @@
  *
  *   failure   a problem of the service lasts, or Baton acts on it. A message at its beginning, one
  *             at its end, and one in between if it worsens
- *   risk      the warnings about one server. A message when one has lasted, and when that ends.
- *             A warning that a failure's message has listed gets none of its own
+ *   risk      the warnings about one server. A message when one has lasted. All that it lists are
+ *             one incident, with one message when the last has ended. A warning that a failure's
+ *             message has listed gets none of its own
  *   planned   an operator's work, a failback or a policy's planned move. One message afterwards
  *
  * Groups share a topic if it is about the same server. Times are wall times in ms, because they
@@ -18,6 +19,7 @@
 struct topics { /* the open ones, oldest first; begins zeroed */
     struct topic *first;
     int count;
+    json_t *departures; /* when each announced warning was last seen, if it has ended lately */
 };
 
 void topic_clear(struct topics *open);

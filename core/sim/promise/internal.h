@@ -71,6 +71,7 @@ struct promise_node {
     bool had_two_faults;     /* a probe of the policy was failing too, or the owner has shut down */
     uint32_t uncured_probes; /* the probes that showed that, if the status did not */
     bool owes_message;       /* it was a healthy standby, and no message has followed its loss */
+    bool was_warned;         /* at the last report, the messages had called it lost */
     unsigned left_for; /* the nodes that its present fault has tried, while its service worked */
 
     /* In this outage: */

@@ -93,9 +93,10 @@ struct promise_status {
 
 /* What batond tells people. */
 struct promise_report {
-    bool says_up;   /* the headline says that the service runs */
-    bool says_down; /* it says that the service is or may be down */
-    bool says_ok;   /* `baton check` finds no problem, and so no alert rule does */
+    bool says_up;    /* the headline says that the service runs */
+    bool says_down;  /* it says that the service is or may be down */
+    bool says_ok;    /* `baton check` finds no problem, and so no alert rule does */
+    unsigned warned; /* bit set of the nodes that a warning has called lost, and none called back */
 
     /* Since the last report: */
     unsigned named;      /* bit set of the nodes in the causes of the history's failures */

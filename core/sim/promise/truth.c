@@ -3,7 +3,8 @@
 
 #include <stdlib.h>
 
-#define SAME_MS 2000 /* the accuracy that batond(8) states */
+#define SAME_MS 2000             /* the accuracy that batond(8) states */
+#define FLAP_MS (32 * MINUTE_MS) /* the longest wait for "resolved" that baton-hooks(7) states */
 
 /* True if the service has been visibly down for `ms`, and nobody has wanted that. */
 static bool is_outage(const struct promise *p, int64_t ms)
@@ -57,13 +58,17 @@ static void check_outage_message(struct promise *p, const struct promise_report 
     }
 }
 
-/* 2. So does each new lasting reason why a failover would not work. */
-static void check_risk_message(struct promise *p, int node)
+/* 2. So does each new lasting reason why a failover would not work. A loss that returns
+ * soon, and before a message has called it over, is not new. */
+static void check_risk_message(struct promise *p, const struct promise_report *report, int node)
 {
     struct promise_node *n = &p->node[node];
     bool is_standby = node != p->status.owner && !orders_has_maintenance(p, node);
-    bool is_reported = p->shown.message_ms >= n->healthy.since_ms;
+    bool is_known =
+        (report->warned >> node & 1) != 0 && (!n->was_warned || n->healthy.before_ms < FLAP_MS);
+    bool is_reported = is_known || p->shown.message_ms >= n->healthy.since_ms;
 
+    n->was_warned = (report->warned >> node & 1) != 0;
     if (!is_standby || is_reported || !is_calm(p, 3 * p->notice_ms)) {
         n->owes_message = false;
     } else if (n->owes_message && has_lasted(p, n->lost, 2 * p->notice_ms)) {
@@ -147,7 +152,7 @@ void promise_check_report(struct promise *p, const struct promise_report *report
     check_headline(p, report);
     check_outage_message(p, report);
     for (int i = 0; i < p->sim->n_nodes; i++) {
-        check_risk_message(p, i);
+        check_risk_message(p, report, i);
     }
     check_history_cause(p, report);
     check_history(p, report);

@@ -161,8 +161,9 @@ TEST(an_outage_that_follows_refusals_has_no_known_beginning)
         "postfix-hot",
         "at(60, refuse_mail('server01', 'postfix'), refuse_mail('server02', 'postfix')),"
         "at(200, recover_service 'server02')",
-        (const char *const[]){"*some clients may fail*", "*a failure*", "*resolved: the warning*",
-                              "*still needs repair*Outage: at least *", NULL});
+        (const char *const[]){"*some clients may fail*", "*a failure*",
+                              "*still needs repair*Outage: at least *No longer true: *warns*",
+                              NULL});
 }
 
 TEST(nothing_is_resolved_while_the_new_active_node_keeps_its_finding)

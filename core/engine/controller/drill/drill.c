@@ -373,6 +373,20 @@ static void start_move_away(struct controller *c)
     drill_abort(c, error.text);
 }
 
+/* A drill does not pass if the service fails between its moves, even if a repair has helped. */
+static void note_failure(struct controller *c)
+{
+    const struct group *g = c->group;
+    struct drill *d = &c->drill;
+    bool is_down = controller_last_outage(c)->is_open && c->outage.opened_ms > d->ended_ms;
+
+    if (d->failure[0] == '\0' && (is_down || !is_active_node(g, d->state.away))) {
+        snprintf(
+            d->failure, sizeof d->failure, "the service failed on %.40s, after its move there",
+            group_node_name(g, d->state.away));
+    }
+}
+
 void drill_advance(struct controller *c)
 {
     const struct group *g = c->group;
@@ -401,6 +415,7 @@ void drill_advance(struct controller *c)
         }
     }
     if (d->state.phase == CONTROLLER_DRILL_WAITING) {
+        note_failure(c);
         await_move_back(c);
     }
 }
