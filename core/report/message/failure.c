@@ -507,7 +507,7 @@ static int64_t get_hold_ms(const struct group *g, bool is_blind)
 static bool awaits_person(
     const struct topic *topic, const struct group *g, const struct recent *recent)
 {
-    return (is_deliberate(g, recent) || topic->sent_urgency > 0) && !is_worked_on(g) &&
+    return (is_deliberate(g, recent) || topic->urgency > 0) && !is_worked_on(g) &&
            !group_is_pause_pending(g);
 }
 
@@ -560,6 +560,23 @@ void failure_update(
     }
 }
 
+/* Returns true if the last message has asked a person to look at the outage, and Baton has nothing
+ * more exact to ask for. */
+static bool has_asked_already(const struct topic *topic)
+{
+    const struct entry *entry;
+
+    EACH(entry, topic->entries)
+    {
+        bool needs_command = topic_find_problem(entry->now.problems, "blocked", nullptr) != nullptr;
+
+        if (needs_command || (entry->is_down && !entry->sent_idle)) {
+            return false;
+        }
+    }
+    return topic->urgency == 2 && !topic->is_worse;
+}
+
 const char *failure_take_phase(struct topic *topic, int64_t wall_ms)
 {
     const char *phase = "begin";
@@ -569,7 +586,7 @@ const char *failure_take_phase(struct topic *topic, int64_t wall_ms)
         if (get_age_ms(topic->opened_ms, wall_ms) < GATHER_MS) {
             return NULL;
         }
-    } else if (topic->urgency > topic->sent_urgency) {
+    } else if (topic->urgency > topic->sent_urgency && !has_asked_already(topic)) {
         phase = "action";
     } else if (!topic->is_worse) {
         return NULL;
@@ -579,6 +596,7 @@ const char *failure_take_phase(struct topic *topic, int64_t wall_ms)
     EACH(entry, topic->entries)
     {
         entry->sent_down = entry->is_down;
+        entry->sent_idle = entry->is_down && !entry->now.is_busy;
     }
     return phase;
 }

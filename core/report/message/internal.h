@@ -57,6 +57,7 @@ struct entry {
     bool is_over; /* the next incident has begun; this one only waits for its last message */
     bool is_down;
     bool sent_down;               /* the last message has named an outage */
+    bool sent_idle;               /* and has asked to check now, because Baton was idle */
     bool is_stalled;              /* the trouble lasts, and Baton waits for a person */
     bool is_blind;                /* see failure_update */
     char writers[GROUP_TEXT_MAX]; /* the servers that have run the service at once */

@@ -48,6 +48,7 @@ static const struct field entry_fields[] = {
     FIELD(entry, "over", FLAG, is_over),
     FIELD(entry, "is_down", FLAG, is_down),
     FIELD(entry, "told_down", FLAG, sent_down),
+    FIELD(entry, "told_idle", FLAG, sent_idle),
     FIELD(entry, "stalled", FLAG, is_stalled),
     FIELD(entry, "blind", FLAG, is_blind),
     FIELD(entry, "writers", TEXT, writers),

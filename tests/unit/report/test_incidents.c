@@ -57,7 +57,7 @@ static int find_message(const json_t *texts, const char *pattern, int since)
 static int read_demand(const char *text)
 {
     static const char *const demands[] = {
-        "*; wait, *", "*; check today", "*; check now", "*ACTION NEEDED*"};
+        "*; wait, *", "*; check today", "*@(; check now|ACTION NEEDED*)"};
 
     for (int i = 0; i < COUNT(demands); i++) {
         if (has_subject(text, demands[i])) {
@@ -110,7 +110,9 @@ static const struct {
     {1, 1, 400, "postfix-cold", FENCE CHECKS "at(60, crash 'server01'), at(200, recover 'server01')", {"lost power"}},
     {1, 1, 150, "postfix-cold", "at(60, crash_service('server01', 'postfix'))", {"was killed"}},
     {1, 1, 400, "postfix-cold", FENCE "at(60, refuse_start 'server02', crash 'server01'), at(300, recover 'server01')",
-     {"ACTION NEEDED"}},
+     {"check now"}},
+    {1, 1, 300, nullptr, "at(60, crash 'server01'), at(200, confirm_stopped 'server01')", {"confirm-stopped"}},
+    {1, 0, 400, "postfix-hot", "at(60, refuse_mail('server01', 'postfix'), refuse_mail('server02', 'postfix'))", {"451"}},
     {1, 1, 220, nullptr, "at(40, slow_start('server01', 60), slow_start('server02', 58), drill())", {"takes long"}},
     /* One cause fails several checks, of which the rotation runs one every few seconds. */
     {1, 1, 1000, nullptr, CHECKS

@@ -154,16 +154,13 @@ TEST_EACH(a_story_sends_exactly_its_messages, COUNT(stories))
     play_story("generic-address", stories[_i].events, stories[_i].expected);
 }
 
-/* While all servers refuse mail, that is only a warning. */
-TEST(an_outage_that_follows_refusals_has_no_known_beginning)
+TEST(an_outage_of_refusals_has_no_known_beginning)
 {
     play_story(
         "postfix-hot",
         "at(60, refuse_mail('server01', 'postfix'), refuse_mail('server02', 'postfix')),"
-        "at(200, recover_service 'server02')",
-        (const char *const[]){"*some clients may fail*", "*a failure*",
-                              "*still needs repair*Outage: at least *No longer true: *warns*",
-                              NULL});
+        "at(150, recover_service 'server02')",
+        (const char *const[]){"*DOWN: a failure*", "*still needs repair*Outage: at least *", NULL});
 }
 
 TEST(nothing_is_resolved_while_the_new_active_node_keeps_its_finding)
