@@ -143,9 +143,19 @@ static void read_setting(const struct reader *r, const xmlNode *node, struct con
             "<set>: a fence is not a setting: put <fence kind=\"…\"/> into the group; see "
             "baton-fencing(7)");
     }
-    for (int i = 0; i < group->n_params - 1; i++) {
-        if (pair->name != NULL && group->param[i].name != NULL &&
-            strcmp(group->param[i].name, pair->name) == 0) {
+    for (int i = 0; pair->name != NULL && i < group->n_params - 1; i++) {
+        struct world_pair *earlier = &group->param[i];
+
+        if (earlier->name == NULL || strcmp(earlier->name, pair->name) != 0) {
+            continue;
+        }
+        if (strcmp(pair->name, "accepted") == 0 && earlier->value != NULL && pair->value != NULL) {
+            /* The wizard writes this list, and the advice of a check says to add to it. */
+            earlier->value = config_adopt_text(
+                r->config, text_format_alloc("%s,%s", earlier->value, pair->value));
+            group->origin[i].value = earlier->value;
+            group->n_params--;
+        } else {
             report_add_error(
                 r->report, BATON_INVALID, r->file, xml_line(node),
                 "<set>: \"%s\" is set twice: keep one", pair->name);

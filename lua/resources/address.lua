@@ -91,7 +91,8 @@ local function has_address_text(value, ip)
 end
 
 -- Returns true if another resource moves the address: an NLB node, or one whose definition names the address.
-local function is_moved_otherwise(ip, policy_resources)
+local function is_moved_otherwise(cidr, policy_resources)
+    local ip = cidr:match "^[^/]+"
     if remote.is_windows(group.nodes[1]) then
         return not tables.find(group.addresses, function(entry) return entry.interface end)
     end
@@ -104,7 +105,8 @@ local function is_moved_otherwise(ip, policy_resources)
         end
     end
     for _, r in ipairs(policy_resources) do
-        if has_address_text(r.stop, ip) then
+        local is_this_one = r.kind == "address" and r.stop.address == cidr and r.stop.interface == ""
+        if has_address_text(r.stop, ip) and not is_this_one then
             return true
         end
     end
@@ -117,8 +119,7 @@ end
 ---@return Resource[]  empty if the address has no interface, and another resource moves it
 function address.from_xml(element, policy_resources)
     local cidr, interface = element.attributes.ip, element.attributes.interface
-    local ip = cidr:match "^[^/]+"
-    if not interface and is_moved_otherwise(ip, policy_resources) then
+    if not interface and is_moved_otherwise(cidr, policy_resources) then
         return {}
     end
     return address.floating { address = cidr, interface = interface }

@@ -144,8 +144,11 @@ end
 
 --- Fills the field `judged`, once all probes are known.
 function List:collect_judged()
+    local function always_tests(name) return not (self.conditional and self.conditional[name]) end
     for i, r in ipairs(self) do
-        self.judged[i] = tables.merge({ probe_names = self.probes_of[i], restart_deadline = self.restart_deadline }, r)
+        local is_probed = tables.find(self.probes_of[i], always_tests) ~= nil
+        self.judged[i] = tables.merge({ probe_names = self.probes_of[i], is_probed = is_probed,
+            restart_deadline = self.restart_deadline }, r)
     end
     local copies = {}
     for name, r in pairs(self.services) do

@@ -143,6 +143,7 @@ struct group_resource_rules {
     int64_t start_timeout_ms, stop_timeout_ms;
     int64_t restart_deadline_ms; /* start timeout in a remediation; 0: the usual one */
     uint32_t probes;             /* bit set of the probes that judge the resource */
+    bool is_probed;              /* one of them tests the resource in any case */
     bool address;     /* a floating address, which is restored without a service restart */
     bool disk;        /* a file system or volume */
     bool exclusive;   /* must never run on two nodes; only such resources block a takeover */

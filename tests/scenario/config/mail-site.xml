@@ -5,7 +5,7 @@
   <hooks directory="../../../tests/scenario/config/hooks"/>
   <group name="mail">
     <resources>
-      <address ip="10.9.0.100/24" interface="eth0"/>
+      <address ip="10.9.0.100/24"/>
       <unit name="mariadb.service" port="3306" listen="local"/>
       <unit name="redis-server.service" port="6379" listen="local"/>
       <unit name="rspamd.service" port="11332" listen="local"/>

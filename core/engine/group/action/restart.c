@@ -78,7 +78,7 @@ static bool may_hang(const struct group *g, int resource)
     if (rules->address || rules->disk) {
         return false;
     }
-    return rules->probes == 0 || condition_has_failing_probe(g, g->operation.node, resource);
+    return !rules->is_probed || condition_has_failing_probe(g, g->operation.node, resource);
 }
 
 struct restart_causes restart_find_causes(const struct group *g, int failed)
@@ -127,7 +127,8 @@ static bool can_be_spared(const struct group *g, int resource)
     uint32_t unproven = g->node[g->operation.node].status.unproven_probes;
     const struct group_resource_rules *rules = &g->rules.resource[resource];
 
-    return (rules->probes & ~unproven) != 0 && !rules->disk && is_running(g, resource);
+    return rules->is_probed && (rules->probes & ~unproven) != 0 && !rules->disk &&
+           is_running(g, resource);
 }
 
 void restart_choose(struct group *g, struct restart_causes causes)

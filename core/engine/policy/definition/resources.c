@@ -52,6 +52,7 @@ static void read_resource(lua_State *L, int index, int i)
     lua_getfield(L, index, "probe_names");
     rules->probes = read_probe_names(L, -1);
     lua_pop(L, 1);
+    rules->is_probed = table_get_bool(L, index, "is_probed", false);
     rules->address = table_get_bool(L, index, "address", false);
     rules->disk = table_get_bool(L, index, "disk", false);
     rules->exclusive = table_get_bool(L, index, "exclusive", true);
