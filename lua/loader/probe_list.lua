@@ -1,5 +1,6 @@
 --- Collects the probes of a policy from its resources, and from its keys for the nodes (`probes` and `requires`).
 
+local mail_probes  = require "mail_probes"
 local port_probes  = require "port_probes"
 local probe_makers = require "probes"
 local requirements = require "requirements"
@@ -317,6 +318,7 @@ function probe_list.fill(list, spec)
     end
     add_node_probes(list, probes, set)
     make_room(list)
+    mail_probes.add(list, probes, PROBES_MAX - #tables.list_keys(list.probes))
     reject_start_periods(list)
     list.login = list.login or find_role(list, "login")
     list.heartbeat = find_role(list, "heartbeat")

@@ -6,6 +6,7 @@
 local findings    = require "findings"
 local floating_ip = require "floating_ip"
 local isolation   = require "isolation"
+local mail_probes = require "mail_probes"
 local queues      = require "queues"
 local remote      = require "remote"
 local tables      = require "tables"
@@ -19,7 +20,6 @@ local DISK_WRITE   = remote.LIMIT .. script_file "disk/write.sh"
 local DISK_TIMEOUT = 12 -- seconds; the script gives up 3 s earlier, because a killed script gives no result
 local LINK_RETURN  = 15 -- seconds for which a link must be back
 local RISE_MAX     = 1000
-local SMTP_PORT    = 25
 
 local function get_slow_interval(list)
     return list.settings.share_every > 0 and list.settings.share_every or 10
@@ -174,45 +174,19 @@ function probes.clients(_, list)
     return probe[model.kind](fields)
 end
 
--- Returns the group's Postfix as a PostfixInstance, or nil.
-local function find_postfix(list)
-    local function is_postfix(r) return r.name == "postfix" or (r.unit or ""):find "^postfix%f[@.\0]" end
-    local moved = tables.find(list, is_postfix)
-    local postfix = moved
-    for _, r in pairs(list.services) do
-        postfix = postfix or is_postfix(r) and r
-    end
-    if not postfix then
-        return nil
-    end
-    local name = (postfix.unit or ""):gsub("%.service$", ""):match "^postfix@(postfix%-.+)"
-    local config = not postfix.unit and list.settings.postfix_config or "/etc/" .. (name or "postfix")
-    return { config = config, is_moved = moved ~= nil }
-end
-
--- Returns the name of a probe of the group's SMTP server, or nil.
-local function find_smtp_probe(list)
-    local function is_smtp(name)
-        local p = list.probes[name]
-        return not p.host and (p.kind == "smtp" or p.port == SMTP_PORT)
-    end
-    return tables.find(list.own, function(name) return is_smtp(name) and list.probes[name].recipient end)
-        or tables.find(list.own, is_smtp)
-end
-
 -- Nodes on the loopback share one resolver.
 function probes.resolver(_, list)
-    local name = find_smtp_probe(list)
+    local name = mail_probes.find_smtp_probe(list)
     local is_on_loopback = not on_windows
         and tables.find(group.nodes, function(node) return node.address:find "^127%." end)
     if not name or is_on_loopback then
         return nil
     end
-    return require("resolver").make_probe(list, list.probes[name].recipient, find_postfix(list))
+    return require("resolver").make_probe(list, list.probes[name].recipient, mail_probes.find_postfix(list))
 end
 
 function probes.lookups(_, list)
-    local name, postfix = find_smtp_probe(list), find_postfix(list)
+    local name, postfix = mail_probes.find_smtp_probe(list), mail_probes.find_postfix(list)
     if not (postfix and name and list.probes[name].kind == "smtp") then
         return nil
     end
@@ -224,7 +198,7 @@ function probes.queues(_, list)
 end
 
 function probes.mail_queue(_, list)
-    local postfix = find_postfix(list)
+    local postfix = mail_probes.find_postfix(list)
     return postfix and require("mail_queue").make_probe(list, postfix)
 end
 

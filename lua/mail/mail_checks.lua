@@ -3,6 +3,7 @@
 local assembled      = require "assembled"
 local findings       = require "findings"
 local inventory      = require "inventory"
+local lookups        = require "lookups"
 local mail_address   = require "mail_address"
 local postfix_script = require "postfix_script"
 local remote         = require "remote"
@@ -91,6 +92,17 @@ local function is_deleted(options, recipient, node)
     end)
 end
 
+-- Returns true if Postfix's tables need a server on the node itself, which does not answer. The check `same-services`
+-- fails if the group would not start that server. Waits.
+---@param options table
+---@param recipient string
+---@param node Node
+---@return boolean
+local function has_stopped_tables(options, recipient, node)
+    local _, fault = lookups.try(options.postfix_config or "/etc/postfix", recipient, node)
+    return fault ~= nil and fault.places[1] ~= nil
+end
+
 -- A recipient that Baton has chosen is tried again on the server that has refused it, whichever node is active.
 local function check_recipient(prefix, options, node)
     local refused = not options.recipient and standing.get("subjects", "recipient", node)
@@ -106,6 +118,8 @@ local function check_recipient(prefix, options, node)
     local may_be_stopped = passed == "skipped" and not node.owns_group and standing.get("failures", "recipient", node)
     if may_be_stopped and find_recipient(prefix, node, recipient) then
         passed, detail = true, ("Postfix's tables have %s"):format(recipient)
+    elseif may_be_stopped and has_stopped_tables(options, recipient, node) then
+        passed, detail = true, "the server of Postfix's tables need not run on a standby"
     end
     if passed ~= "skipped" then
         standing.set("subjects", "recipient", node, not passed and recipient or nil)

@@ -20,6 +20,7 @@ postfix_script.FOR_INSTANCE = "postfix_config=$1 dovecot_config=\nshift\n" .. CO
 
 ---@class PostfixInstance
 ---@field config string  its configuration directory
+---@field resource Resource
 ---@field is_moved boolean  it runs only on the active node
 
 return postfix_script

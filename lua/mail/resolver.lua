@@ -3,8 +3,10 @@
 --- It asks for a name outside the site, which caches may keep, and for a new name in the recipient's domain, which they
 --- can't have. A name counts once it has got an answer on any node, so a site without DNS loses nothing.
 
+local known_ports    = require "known_ports"
 local postfix_script = require "postfix_script"
 local remote         = require "remote"
+local tables         = require "tables"
 
 local resolver = {}
 
@@ -13,6 +15,7 @@ local ASK         = script_file(IS_WINDOWS and "mail/resolver.ps1" or "mail/reso
 local FIND_CHROOT = postfix_script.FOR_INSTANCE .. script_file "mail/resolv_conf.sh"
 
 local OUTSIDE_NAME = "example.org" -- RFC 2606
+local DNS_PORT     = 53
 local SYSTEM_FILE  = "/etc/resolv.conf"
 local UNANSWERED   = 64  -- the scripts exit with this plus a bit for each name without an answer
 local WAIT         = 3   -- seconds for an answer
@@ -91,7 +94,16 @@ local function check_resolver(self, node)
     return nil, text
 end
 
---- Returns the probe.
+-- Returns true for a DNS server.
+---@param r Resource
+---@return boolean
+local function serves_dns(r)
+    local dns = known_ports.get(DNS_PORT)
+    local program = (r.unit or ""):match "^%w+"
+    return r.port == DNS_PORT or (program ~= nil and (" " .. dns.services .. " "):find(" " .. program .. " ") ~= nil)
+end
+
+--- Returns the probe. If a DNS server moves with the group, a standby may lack its resolver by design, and is not asked.
 ---@param list ResourceList
 ---@param recipient? string  that of the SMTP probe
 ---@param postfix? PostfixInstance
@@ -101,7 +113,8 @@ function resolver.make_probe(list, recipient, postfix)
     local self = { list = list, names = { OUTSIDE_NAME, domain and "*." .. domain }, answered = 0, files = {},
         doubts = {}, postfix = postfix }
     return probe.custom { every = list.settings.every, quiet_every = QUIET_EVERY, timeout = TIMEOUT + 3, fall = 3,
-        rise = 2, pure = true, run = function(node) return check_resolver(self, node) end }
+        rise = 2, pure = true, on = tables.find(list, serves_dns) and "active" or nil,
+        run = function(node) return check_resolver(self, node) end }
 end
 
 return resolver

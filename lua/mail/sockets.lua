@@ -1,32 +1,23 @@
 --- The probe of the sockets at which Postfix expects Dovecot: those for delivery (LMTP), and for logins (SASL). Without
 --- them, both programs still pass their own probes, but no mail arrives, or no user can send any.
 
-local postfix_script = require "postfix_script"
-local remote         = require "remote"
-local resource       = require "resource"
-local shared_text    = require "shared_text"
-local tables         = require "tables"
+local postfix_settings = require "postfix_settings"
+local remote           = require "remote"
+local resource         = require "resource"
+local shared_text      = require "shared_text"
+local tables           = require "tables"
 
 local sockets = {}
 
-local READ_SETTINGS = postfix_script.FOR_INSTANCE .. script_file "mail/socket_settings.sh"
-local TEST          = script_file "mail/sockets.pl"
-local WITH_PORTS    = shared_text.new(script_file "linux/sockets.sh"
+local TEST       = script_file "mail/sockets.pl"
+local WITH_PORTS = shared_text.new(script_file "linux/sockets.sh"
     .. '\nlisteners=$(list_sockets tcp -l) || exit 1\nprintf \'%s\\n\' "$listeners" | "$@"')
 
 local MISSING     = 64 -- an exit code of sockets.pl
 local TIMEOUT     = 5  -- seconds for each script
 local QUIET_EVERY = 15 -- seconds between runs while all is well
-local READ_EVERY  = 60 -- seconds between readings of Postfix's configuration
 local OPEN_TIME   = 3  -- seconds; Dovecot opens its sockets as soon as it starts
 local LOOPBACK    = tables.to_set { "localhost", "127.0.0.1", "::1" }
-
---- A row of master.cf.
----@class PostfixService
----@field name string
----@field command string
----@field is_chrooted boolean
----@field settings table<string, string>  those of main.cf, with the row's own
 
 ---@class PostfixSocket
 ---@field place string  as for sockets.pl
@@ -35,29 +26,6 @@ local LOOPBACK    = tables.to_set { "localhost", "127.0.0.1", "::1" }
 ---@class PostfixSockets
 ---@field [integer] PostfixSocket
 ---@field settings table<string, string>
----@field expires number
-
----@param output string  of socket_settings.sh
----@return table<string, string> settings
----@return PostfixService[]
-local function parse(output)
-    local settings, services = setmetatable({}, { __index = function() return "" end }), {}
-    for line in output:gmatch "[^\n]+" do
-        local key, value = line:match "^([%l_]+) = ?(.*)"
-        local name, chroot, command, options = line:match "^(%S+) +%S+ +%S+ +%S+ +(%S+) +%S+ +%S+ +(%S+)(.*)"
-        if key then
-            settings[key] = value
-        elseif name then
-            local own = setmetatable({}, { __index = settings })
-            for option, text in options:gsub("{ *([%l_]+) *= *([^ }]*)[^}]*}", "%1=%2"):gmatch " %-o ?([%l_]+)=(%S*)" do
-                own[option] = text
-            end
-            local is_chrooted = chroot == "y" or (chroot == "-" and settings.compatibility_level == "0")
-            table.insert(services, { name = name, command = command, is_chrooted = is_chrooted, settings = own })
-        end
-    end
-    return settings, services
-end
 
 -- Returns the place of a destination such as "unix:private/lmtp" or "inet:[::1]:24"; nil for another machine.
 ---@param destination string
@@ -89,11 +57,11 @@ local function list_transports(settings)
     return transports
 end
 
----@param output string  of socket_settings.sh
+---@param postfix PostfixSettings
 ---@return PostfixSockets
-local function list_sockets(output)
-    local settings, services = parse(output)
-    local found = { settings = settings, expires = now() + READ_EVERY }
+local function list_sockets(postfix)
+    local settings, services = postfix.main, postfix.services
+    local found = { settings = settings }
     local function add(destination, service, use)
         local place = find_place(destination, service)
         if place and not tables.find(found, function(socket) return socket.place == place end) then
@@ -152,23 +120,18 @@ end
 ---@param set table  the settings; see postfix.declare_settings
 ---@return Probe
 function sockets.make_probe(dovecot, set)
-    local known = {} ---@type table<Node, PostfixSockets>
     local is_missing = {} ---@type table<Node, boolean>  in the last test with a running Dovecot
     local function run(node)
-        if not known[node] or now() >= known[node].expires then
-            local result = node:exec { command = remote.shell(READ_SETTINGS, set.postfix_config or "/etc/postfix"),
-                query = "sockets", timeout = TIMEOUT }
-            if not result.ok or result.truncated then
-                return remote.to_unknown(result)
-            end
-            known[node] = list_sockets(result.out)
+        local settings, failure = postfix_settings.read(set.postfix_config or "/etc/postfix", node)
+        if not settings then
+            return remote.to_unknown(failure --[[@as Result]])
         end
-        local passed, detail = test_sockets(node, known[node])
+        local passed, detail = test_sockets(node, list_sockets(settings))
         if passed ~= false then
             is_missing[node] = is_missing[node] and not passed
             return passed, detail
         end
-        known[node] = nil -- The configuration may have changed.
+        postfix_settings.forget(node)
         if is_missing[node] then
             return false, detail
         end

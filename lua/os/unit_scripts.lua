@@ -15,4 +15,13 @@ unit_scripts.READ_SERVICE = shared_text.new(table.concat({
     script_file "systemd/members.sh",
 }, "\n") .. "\n")
 
+--- Follows READ_SERVICE, and defines the functions of linux/unit_links.sh. Ends with a newline.
+unit_scripts.LINKS = shared_text.new(table.concat({
+    script_file "linux/limit.sh",
+    script_file "linux/sockets.sh",
+    script_file "linux/mounts.sh",
+    script_file "linux/disk_users.sh",
+    script_file "linux/unit_links.sh",
+}, "\n") .. "\n")
+
 return unit_scripts

@@ -40,6 +40,8 @@ local function explain_probe(list, node, name)
         return ("a firewall blocks the service's port on %s"):format(node.name)
     elseif list.probes[name].kind ~= "smtp" then
         return nil
+    elseif list.milters and node[list.milters].last == "failed" then
+        return ("on %s, %s"):format(node.name, node[list.milters].detail)
     elseif seen.reply == "refused" then
         return "the mail server reports no fault of its own: a milter or a rule refuses the mail"
     elseif resolver and resolver.last == "failed" and may_lack_resolver(seen) then
@@ -102,14 +104,16 @@ function outside_causes.explain_move(list, active, target)
     local is_resolver_only = list.resolver and (name == list.resolver or not list_service_failures(list, active)[1])
     if is_resolver_only and has_just_returned(active[list.resolver], target[list.resolver]) then
         return ("DNS has only just returned on %s, and may do so on %s too"):format(target.name, active.name)
-    elseif not name or target[name].unknown then
+    elseif not name or target[name].unknown or target[name].resting then
         return nil
     end
     local here, there = active[name], target[name]
     local is_shared, is_pending
     if name == list.resolver then
         is_shared, is_pending = there.last == "failed", not here.failed
-    elseif there.value ~= LOOKUPS.unknown then
+    elseif there.value == LOOKUPS.unknown then
+        is_pending = here.value == LOOKUPS.untried
+    else
         is_shared = there.value >= LOOKUPS.fails
         is_pending = there.value == LOOKUPS.untried or here.value ~= LOOKUPS.fails_alone
     end

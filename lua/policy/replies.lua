@@ -80,9 +80,11 @@ local PAGE        = { row(100, 299, "ok"), row(300, 399, "redirect"), row(429, 4
 local UNAVAILABLE = { row(503, 503, "unavailable", { within = replies.HANG }) }
 local SITE        = { row(400, 499, "misfit") }
 
--- RFC 5321, 3.8 and 4.2. The greeting with which an IMAP or POP3 server turns a client away counts as 421.
+-- RFC 5321, 3.8 and 4.2. The greeting with which an IMAP or POP3 server turns a client away counts as 421. Postfix
+-- 3.10 greets with "421 HOST Service unavailable" while a milter is dead, which no open session excuses.
 local FAILED, PASSED = { request = "failed" }, { request = "passed" }
-local MAIL_ERRORS = { row(250, 250, "stalled", FAILED), row(421, 421, "busy", FAILED),
+local MAIL_ERRORS = { row(250, 250, "stalled", FAILED),
+    row(421, 421, "error", { request = "failed", text = "service unavailable" }), row(421, 421, "busy", FAILED),
     row(451, 451, "local_error", FAILED), row(452, 452, "no_storage", FAILED), row(400, 999, "error", FAILED) }
 local MAIL_REFUSALS = { row(400, 999, "refused", { request = "passed", refused = true }),
     row(400, 999, "deferred", PASSED) }

@@ -42,7 +42,7 @@ end
 local function list_failover_tests(list)
     local probes = { shared = tables.join(list.shared_requirements), client_path = {} }
     for name, p in pairs(list.probes) do
-        if p.role == "gateway" or p.role == "disk" or p.role == "resolver" then
+        if p.role == "gateway" or p.role == "disk" or (p.role == "resolver" and p.on ~= "active") then
             table.insert(probes.shared, name)
         elseif floating_ip.is_address_probe(p) then
             probes.client_path[name] = true

@@ -73,6 +73,9 @@ local SERVICE_RESTART = 30 -- seconds for the restart of a required service, wit
 ---@field loaded_at number  when the policy was loaded
 ---@field self_fence? SelfFence
 ---@field mail_queue? MailQueue
+---@field milters? string  the name of the probe of the milters outside the group
+---@field conditional? table<string, true>  the probes that test nothing unless Postfix uses their resource
+---@field find_table_server? fun(node: Node, fault: TableFault): Resource?  see mail_path.lua; waits
 ---@field settings table<string, any>
 ---@field shut_fences? ShutFences
 ---@field fence_proofs? FenceProof[]  of the fence levels that have a status

@@ -245,6 +245,21 @@ static void report_success(struct probe *probe)
     live_request_end(&probe->head, &result);
 }
 
+static void report_wrong_reply(struct probe *probe)
+{
+    char text[LINE_MAX_BYTES];
+    struct world_result result = {
+        .outcome = WORLD_FAIL,
+        .code = probe->code,
+        .detail = text,
+        .out = probe->last,
+        .out_len = strlen(probe->last),
+    };
+
+    snprintf(text, sizeof text, "%s \"%.200s\"", probe->step->what, probe->last);
+    live_request_end(&probe->head, &result);
+}
+
 static void report_closed(struct probe *probe, const char *how)
 {
     if (probe->step->step_kind != REQUIRED) {
@@ -390,8 +405,7 @@ static bool handle_reply(struct probe *probe)
     } else if (expected || begins_with_any(probe->line, step->other)) {
         send_command(probe, next);
     } else {
-        live_request_end_printf(
-            &probe->head, WORLD_FAIL, probe->code, "%s \"%.200s\"", step->what, probe->last);
+        report_wrong_reply(probe);
     }
     return false;
 }

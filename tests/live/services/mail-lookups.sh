@@ -90,8 +90,10 @@ served=(virtual_mailbox_domains=tcp:127.0.0.1:7001 virtual_mailbox_maps=proxy:tc
 
 run '0 ' lookups
 run '0 ' lookups "${served[@]}" transport_maps=hash:/missing
-run '5 tcp:127.0.0.1:7002' lookups "${served[@]}" transport_maps=tcp:127.0.0.1:7002
-run '5 tcp:127.0.0.1:7003' lookups virtual_alias_maps=tcp:127.0.0.1:7003
+run '5 tcp:127.0.0.1:7002.local 7002' lookups "${served[@]}" transport_maps=tcp:127.0.0.1:7002
+run '5 tcp:127.0.0.1:7003.local 7003' lookups virtual_alias_maps=tcp:127.0.0.1:7003
+run '5 tcp:192.0.2.1:7003' lookups virtual_alias_maps=tcp:192.0.2.1:7003
+run "5 socketmap:unix:$work/gone:users.local $work/gone.*" lookups "virtual_alias_maps=socketmap:unix:$work/gone:users"
 run '1 ' lookups virtual_alias_maps=memcache:/missing.cf
 run '3 .*invalid.*' lookups 'no setting'
 

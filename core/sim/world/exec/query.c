@@ -207,8 +207,6 @@ static bool query_facts(
         mail_handle_request(sim, event);
     } else if (strcmp(action, "resolver") == 0) { /* as in mail/resolver.pl */
         fail_if(event, sim->node[event->node].lacks_resolver, 64 + 3, "REFUSED\n");
-    } else if (strcmp(action, "lookups") == 0) { /* as in mail/lookups.sh */
-        fail_if(event, sim->node[event->node].lacks_tables, 5, "pgsql:mailboxes.cf\n");
     } else if (strcmp(action, "queues") == 0) { /* as in probe/queues.sh */
         bool is_stuck = sim_has_hung_service(sim, event->node);
 
