@@ -42,7 +42,7 @@ if [ "${2:-}" != no-drill ]; then
     require "... and all is well" wait_for lab_all_well server01
     check "preflight passes" lab_baton preflight mail
 fi
-check "no message reports a failure" not grep -rE 'Subject.*(fail[eu]|DOWN)' "$MAILBOX"
+check "no message reports a failure" not grep -rEi 'Subject.*(fail|DOWN|at risk)' "$MAILBOX"
 
 # ---- PHP-FPM dies -------------------------------------------------------------------------------
 
