@@ -122,14 +122,19 @@ read_settings() {
 }
 
 # Prints the files that may hold the settings of the applications in the directories on stdin. Many keep them beside
-# their public directory.
+# their public directory, and a small one may have them anywhere in its source.
 list_application_files() {
     sed -E 's,/+$,,; s,^(/.*/.*)/(public|public_html|web|webroot|htdocs|www)$,&\n\1,' | grep '^/.' | sort -u | head -n 20 |
         while IFS= read -r application; do
-            run_limited 3 find -L "$application" -maxdepth 2 \( -name vendor -o -name node_modules -o -iname 'default*' \) \
-                -prune -o -type f -size -100k \( -ipath "$application/*conf*" -o -iname '*settings*' -o -name '*.env' \
-                -o -name '.env.local' -o -name '*.ini' -o -name 'db.*' -o -name 'database.*' \
-                -o -path "$application/index.php" \) -print 2>/dev/null </dev/null | head -n 100
+            run_limited 3 find -L "$application" -maxdepth 2 \( -name vendor -o -name node_modules -o -iname 'default?*.*' \) \
+                -prune -o -type f -size -100k -printf '%P\n' 2>/dev/null </dev/null | DIRECTORY=$application awk '
+                { path = ENVIRON["DIRECTORY"] "/" $0 }
+                tolower($0) ~ /conf|settings|\.(env|env\.local|ini)$|(^|\/)(db|database)\.|^index\.php$/ {
+                    if (++n_settings <= 100) print path
+                    next
+                }
+                /\.(php|inc|py|rb|pl|toml|ya?ml)$/ { sources[++n_sources] = path }
+                END { for (i = 1; n_sources <= 50 && i <= n_sources; i++) print sources[i] }'
         done
 }
 

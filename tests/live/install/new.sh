@@ -135,7 +135,7 @@ check "a user without sudo types one password" talk 1 "${as_root[@]:0:3}" bob "$
 check "... and reads what to do" grep -F "usermod -aG sudo bob" "$LAB_DIR/said"
 check "... none of these leaves anything" wait_for is_as_before
 OPTIONS="--address 10.77.1.100" check "as root, who corrects an option" talk 1 "${as_root[@]}" "in no network" "$two" \
-    "own address" "$LAB_FLOATING" "power fence" "" "[redis-server]" cache "Send messages" "" "Go ahead" y "do without" ""
+    "own address" "$LAB_FLOATING" "power fence" "" "[redis-server]" cache "Send messages" "" "Go ahead" y
 check "... and reads that the data would stay behind without a share" grep -F "cache can't fail over" "$LAB_DIR/said"
 check "... server01 serves alone" serves server01 server02
 
@@ -148,7 +148,7 @@ as_alice=("Which servers" "$one,$two" "[root]" alice "$key2" y "Password of alic
 state >"$LAB_DIR/before"
 check "declining the takeover aborts" talk 1 "${as_alice[@]}" n
 check "... leaves nothing" wait_for is_as_before
-check "as a user with sudo" talk 1 "${as_alice[@]}" '?' '</group>' y "do without" ""
+check "as a user with sudo" talk 1 "${as_alice[@]}" '?' '</group>' y
 check "... who has no share either" grep -F "redis-server can't fail over" "$LAB_DIR/said"
 check "... both host keys were shown" has_text "$key1" "$LAB_DIR/said"
 check "... the service stays on server02" serves server02 server01

@@ -11,7 +11,7 @@ scripts=$(cd "$(dirname "$0")/../../../lua/scripts" && cat linux/{limit,sockets,
     linux/unit_links.sh)
 queue=/var/spool/postfix passed=0 failed=0
 ip link set lo up && ip address add 192.0.2.1/32 dev lo || exit 2
-for directory in /etc/postfix $queue /run /srv; do mount -t tmpfs tmpfs $directory || exit 2; done
+for directory in /etc/postfix $queue /run /srv; do mount -t tmpfs tmpfs "$directory" || exit 2; done
 
 # listen PLACE…: starts a process for each. Its name is its unit.
 listen() {
@@ -112,7 +112,7 @@ expect 6379 redis.conf 'servers = "127.0.0.1";'
 expect '143 3306' config/config.inc.php "\$c = ['db' => 'mysql://web:secret@localhost/web', 'imap' => 'tls://localhost:143'];"
 expect 3306 index.php '$db = new mysqli("localhost", "shop", "secret");'
 expect 6379 index.php "\$cache->connect('127.0.0.1', 6379);"
-expect 11211 index.php "\$cache->addServer('localhost', 11211);"
+expect 11211 lib/cache.php "\$cache->addServer('localhost', 11211);"
 expect '5432 6379' .env $'DB_CONNECTION=pgsql\nDB_HOST=127.0.0.1\nREDIS_HOST=127.0.0.1'
 expect 12345 settings.yml $'store:\n  host: localhost\n  port: 12345'
 expect 12345 app.conf 'upstream 192.0.2.1:12345;'

@@ -21,7 +21,7 @@ static const char *get_exclusive_resource(
 }
 
 /* Selects the active node: the server with the disk or floating IP, else the one that runs
- * most of the named units. */
+ * most of the named units, and then of the others. */
 static bool detect_active_server(struct wizard *wizard)
 {
     struct new_server *runs = NULL;
@@ -44,7 +44,11 @@ static bool detect_active_server(struct wizard *wizard)
                 get_exclusive_resource(wizard, server), server->name);
         }
         wizard->owner = server->has_address || server->has_disk ? server : wizard->owner;
-        if (server->n_running > most && wizard->shape != NEW_PROXY) {
+
+        bool wins_tie = runs != nullptr && server->n_running == most &&
+                        server->n_companions > runs->n_companions;
+
+        if ((server->n_running > most || wins_tie) && wizard->shape != NEW_PROXY) {
             runs = server;
             most = server->n_running;
         }
@@ -61,7 +65,7 @@ static bool detect_active_server(struct wizard *wizard)
 
 /* ---- Printing and confirming the plan ---- */
 
-static void print_plan(struct wizard *wizard)
+static void print_plan(const struct wizard *wizard)
 {
     const struct new_server *server, *preferred = new_get_ranked_server(wizard, 0);
     bool stays_unobserved = wizard->args->no_observe && !wizard->on_windows;
@@ -113,7 +117,6 @@ static void print_plan(struct wizard *wizard)
             out, "  - let the active server %s if it can reach neither batond nor the share\n",
             wizard->on_windows ? "KILL the service" : "RESET itself");
     }
-    new_print_other_listeners(wizard);
     new_print_files_plan(wizard);
     if (wizard->notify[0] != '\0') {
         fprintf(out, "  - send a test message\n");
@@ -618,7 +621,7 @@ static int create_group(struct wizard *wizard)
     if (!new_check_pool(wizard) || !new_prepare_askpass(wizard) || !new_prompt_all(wizard) ||
         !detect_active_server(wizard) || !new_check_service_ports(wizard) ||
         !new_check_mail(wizard) || !new_check_queue(wizard) || !new_choose_recipient(wizard) ||
-        !new_choose_accounts(wizard)) {
+        !new_prompt_caches(wizard) || !new_choose_accounts(wizard)) {
         return new_report_failure(wizard, NEW_UNTOUCHED);
     }
     new_build_paths(wizard);

@@ -73,6 +73,7 @@ struct new_server {
     json_t *facts; /* Properties found by inspecting the server: name -> list of strings. */
     char boot_units[4 * NEW_WORD_SIZE]; /* the units whose start at boot is changed */
     int n_running;                      /* how many of the named units run */
+    int n_companions;                   /* how many of the other units run */
     bool runs_all;                      /* no unit needs a start */
     char interface[NEW_WORD_SIZE];      /* the one for the floating address */
     bool joins_nlb;                     /* it is not in the NLB cluster yet */
@@ -136,8 +137,9 @@ struct wizard {
     bool has_mail_policy;                     /* With a hot standby, the shape is NEW_PROXY. */
     enum new_shape shape;
     char device[NEW_WORD_SIZE], directory[NEW_WORD_SIZE];
-    const char *same_files; /* That setting, or NULL. */
-    char recipient[200];    /* That setting; empty if none. */
+    const char *same_files;       /* That setting, or NULL. */
+    char accepted[NEW_WORD_SIZE]; /* That setting; empty if none. */
+    char recipient[200];          /* That setting; empty if none. */
     bool share_mounted;
     bool shares_queue; /* Postfix's queue is to move to the share or disk. */
     bool is_ready;     /* The new group runs, and has a ready standby. */
@@ -178,6 +180,8 @@ int new_offer_drill(struct wizard *wizard);
 
 /* ---- new_local_data.c ---- */
 
+/* Sets `accepted`. `owner` must be set. */
+bool new_prompt_caches(struct wizard *wizard);
 /* Takes the group's status. Asks about each place of local data that it names, and lists those that
  * the service can do without in the setting `accepted`. Sets `has_accepted` if batond has reloaded.
  */
@@ -305,8 +309,6 @@ bool new_set_companions(struct wizard *wizard, const char *answer);
 struct new_unit *new_find_unit(struct wizard *wizard, const char *name);
 /* Returns the name of the configured group that manages the unit on any of the servers, or NULL. */
 const char *new_find_any_group(const struct wizard *wizard, const char *unit);
-/* Prints the line of the plan that names the listening units outside any group. */
-void new_print_other_listeners(struct wizard *wizard);
 bool new_prompt_mail_policy(struct wizard *wizard);
 /* Sets each server's `runs`, `runs_all`, `n_running`, `enabled` and `boot_units` for the whole
  * service. The shape must be final. */
@@ -343,7 +345,7 @@ const struct new_unit *new_get_ordered_unit(const struct wizard *wizard, int ran
 /* Returns the names of the units for a sentence, or a phrase if they are many. */
 const char *new_name_units(const struct wizard *wizard);
 /* Prints the units and the storage. */
-void new_print_table(const struct wizard *wizard);
+void new_print_table(struct wizard *wizard);
 
 /* ---- ask/new_probes.c ---- */
 

@@ -1,24 +1,26 @@
-/* Asks whether the service can do without the data that the observation has found on its server. */
+/* Asks whether the service can do without the data on its server: for the usual caches before the
+ * plan, so that the observation raises no alarm, and for all that the observation finds after it.
+ */
 #include "new.h"
 
 #include "base/text.h"
 #include "baton/cli/xml_edit.h"
 
 #include <errno.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define FINDING "what the service writes in " /* precedes a place; see data_findings.lua */
 
-/* Where caches and sessions are kept. The data of the unit that `owner` begins is no cache if that
- * unit is the service itself. */
-static const struct {
-    const char *place, *owner;
+/* Where caches and sessions are kept, and how the name of the unit begins that writes there. */
+static const struct cache {
+    const char *place, *unit;
+    bool may_be_database;
 } caches[] = {
-    {"/var/lib/redis", "redis"},
-    {"/var/lib/valkey", "valkey"},
-    {"/var/lib/php/sessions", nullptr},
-    {"/var/lib/php/session", nullptr},
+    {"/var/lib/redis", "redis", true},       {"/var/lib/valkey", "valkey", true},
+    {"/var/lib/php/sessions", "php", false}, {"/var/lib/php/sessions", "apache2", false},
+    {"/var/lib/php/session", "php", false},
 };
 
 static const json_t *get_checks(const json_t *group)
@@ -55,9 +57,9 @@ static bool find_place(const json_t *group, char place[NEW_WORD_SIZE])
     return parse_place(json_text_at(json_object_get(group, "data"), "finding"), place);
 }
 
-static bool is_named(const struct wizard *wizard, const char *prefix)
+static bool has_unit(const struct wizard *wizard, const char *prefix, int count)
 {
-    for (int i = 0; prefix != nullptr && i < wizard->n_named; i++) {
+    for (int i = 0; i < count; i++) {
         if (strstr(wizard->units[i].name, prefix) == wizard->units[i].name) {
             return true;
         }
@@ -65,27 +67,90 @@ static bool is_named(const struct wizard *wizard, const char *prefix)
     return false;
 }
 
-/* A store that keeps a file open is meant to lose nothing. Nor is one a cache if the service has no
- * other data. */
-static bool is_cache(const struct wizard *wizard, const json_t *group, const char *place)
+/* A store is no cache if it is the service itself, or if the service has no other data. One that
+ * keeps a file open is meant to lose nothing. */
+static bool is_cache(const struct wizard *wizard, const char *place, bool has_open_file)
 {
-    const json_t *open_files = json_find_item(get_checks(group), "name", "local-data");
     bool has_other_data = wizard->has_mail_policy;
 
     for (int i = 0; i < wizard->n_units; i++) {
         has_other_data |= wizard->units[i].writes_storage;
     }
-    if (strstr(json_text_at(open_files, "detail"), place) != nullptr) {
-        return false;
-    }
-    for (size_t i = 0; i < sizeof caches / sizeof caches[0]; i++) {
-        if (text_equals(place, caches[i].place)) {
-            return caches[i].owner == nullptr ||
-                   (has_other_data && !is_named(wizard, caches[i].owner));
+    for (const struct cache *cache = caches; cache < caches + countof(caches); cache++) {
+        if (text_equals(place, cache->place)) {
+            bool helps = has_other_data && !has_unit(wizard, cache->unit, wizard->n_named);
+
+            return !cache->may_be_database || (helps && !has_open_file);
         }
     }
     return false;
 }
+
+/* `is_dispensable` has the proposal, and gets the answer. No place is asked about twice. */
+static bool prompt_place(struct wizard *wizard, const char *place, bool *is_dispensable)
+{
+    char question[2 * NEW_WORD_SIZE];
+
+    if (json_object_get(wizard->printed, place) != nullptr) {
+        *is_dispensable = false;
+        return true;
+    }
+    json_object_set_new(wizard->printed, place, json_true());
+    if (wizard->args->yes || !new_can_prompt(wizard)) {
+        return true;
+    }
+    fprintf(
+        wizard->out,
+        "The service writes to %s, which is not shared. After a move, it finds there only\n"
+        "what it last wrote on that server. %s\n",
+        place,
+        *is_dispensable ? "That place usually holds a cache, sessions or statistics."
+                        : "If that is mail, a database or uploads, answer no.");
+    snprintf(question, sizeof question, "Can the service do without %s", place);
+    return new_propose(wizard, question, *is_dispensable, is_dispensable);
+}
+
+/* ---- Before the plan ---- */
+
+static bool prompt_cache(struct wizard *wizard, const struct cache *cache)
+{
+    struct new_server *server = wizard->owner;
+    bool is_dispensable;
+
+    if (!new_inspect_server(
+            wizard, server, "look for local data", "print_place_use", cache->place, "")) {
+        return false;
+    }
+    is_dispensable =
+        new_get_property(server, "place-use", 0) != nullptr &&
+        is_cache(wizard, cache->place, new_has_property(server, "place-use", "writes"));
+    if (is_dispensable && !prompt_place(wizard, cache->place, &is_dispensable)) {
+        return false;
+    }
+    if (is_dispensable) {
+        size_t len = strlen(wizard->accepted);
+
+        snprintf(
+            wizard->accepted + len, sizeof wizard->accepted - len, "%s%s", len > 0 ? "," : "",
+            cache->place);
+    }
+    return true;
+}
+
+bool new_prompt_caches(struct wizard *wizard)
+{
+    if (wizard->on_windows || wizard->shape == NEW_PROXY || wizard->owner == nullptr) {
+        return true;
+    }
+    for (const struct cache *cache = caches; cache < caches + countof(caches); cache++) {
+        if (has_unit(wizard, cache->unit, wizard->n_units) && !prompt_cache(wizard, cache)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* ---- After the observation ---- */
 
 /* Returns false if the group has no <policy>. */
 static bool add_accepted(char **text, const char *group, const char *place)
@@ -169,26 +234,15 @@ static bool accept_place(struct wizard *wizard, const struct args *args, const c
 bool new_settle_local_data(
     struct wizard *wizard, const struct args *args, const json_t *group, bool *has_accepted)
 {
-    char place[NEW_WORD_SIZE], question[2 * NEW_WORD_SIZE];
+    const json_t *open_files = json_find_item(get_checks(group), "name", "local-data");
+    char place[NEW_WORD_SIZE];
 
     *has_accepted = false;
-    if (!find_place(group, place) || json_object_get(wizard->printed, place) != nullptr) {
+    if (!find_place(group, place)) {
         return true;
     }
-    json_object_set_new(wizard->printed, place, json_true());
-    *has_accepted = is_cache(wizard, group, place);
-    if (!wizard->args->yes && new_can_prompt(wizard)) {
-        fprintf(
-            wizard->out,
-            "\nThe service writes to %s, which is not shared. After a move, it finds there only\n"
-            "what it last wrote on that server. %s\n",
-            place,
-            *has_accepted ? "That place usually holds a cache, sessions or statistics."
-                          : "If that is mail, a database or uploads, answer no.");
-        snprintf(question, sizeof question, "Can the service do without %s", place);
-        if (!new_propose(wizard, question, *has_accepted, has_accepted)) {
-            return false;
-        }
-    }
-    return !*has_accepted || accept_place(wizard, args, place);
+    *has_accepted =
+        is_cache(wizard, place, strstr(json_text_at(open_files, "detail"), place) != nullptr);
+    return prompt_place(wizard, place, has_accepted) &&
+           (!*has_accepted || accept_place(wizard, args, place));
 }

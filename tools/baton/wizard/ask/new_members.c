@@ -244,7 +244,25 @@ static void print_storage(const struct wizard *wizard)
         wizard->has_mail_policy ? ", with the mail policy" : "");
 }
 
-void new_print_table(const struct wizard *wizard)
+static void print_other_listeners(struct wizard *wizard)
+{
+    json_t *units = new_list_facts(wizard, nullptr, "listener", NEW_REPORTED), *unused;
+    char list[sizeof wizard->unit] = "";
+    const char *name;
+
+    json_object_foreach(units, name, unused)
+    {
+        if (new_find_any_group(wizard, name) == nullptr && new_find_unit(wizard, name) == nullptr) {
+            names_append(list, sizeof list, name);
+        }
+    }
+    json_decref(units);
+    if (list[0] != '\0') {
+        fprintf(wizard->out, "  Left behind, although they also listen: %s\n", list);
+    }
+}
+
+void new_print_table(struct wizard *wizard)
 {
     int name_width = (int)strlen("UNIT"), probe_width = (int)strlen("PROBE");
     char probe[PROBE_SIZE];
@@ -271,6 +289,7 @@ void new_print_table(const struct wizard *wizard)
             unit->reason[0] != '\0' ? unit->reason : "the service");
     }
     print_storage(wizard);
+    print_other_listeners(wizard);
     if (has_optional) {
         fprintf(wizard->out, "An optional unit moves too, but its failure stops nothing else.\n");
     }

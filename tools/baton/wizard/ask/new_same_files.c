@@ -28,6 +28,9 @@ void new_print_files_plan(const struct wizard *wizard)
     if (wizard->same_files != NULL) {
         fprintf(wizard->out, "  - warn if %s differs between the servers\n", wizard->same_files);
     }
+    if (wizard->accepted[0] != '\0') {
+        fprintf(wizard->out, "  - LEAVE the data in %s behind at each move\n", wizard->accepted);
+    }
     if (new_keeps_data_local(wizard)) {
         fprintf(
             wizard->out,

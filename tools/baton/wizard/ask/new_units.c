@@ -331,25 +331,6 @@ bool new_set_companions(struct wizard *wizard, const char *answer)
     return add_units(wizard, answer);
 }
 
-void new_print_other_listeners(struct wizard *wizard)
-{
-    json_t *units = new_list_facts(wizard, NULL, "listener", NEW_REPORTED), *unused;
-    char list[sizeof wizard->unit] = "";
-    const char *name;
-
-    json_object_foreach(units, name, unused)
-    {
-        if (new_find_any_group(wizard, name) == nullptr && new_find_unit(wizard, name) == nullptr) {
-            names_append(list, sizeof list, name);
-        }
-    }
-    json_decref(units);
-    if (list[0] != '\0') {
-        fprintf(
-            wizard->out, "  - leave behind the units that also listen: %s (see --with)\n", list);
-    }
-}
-
 /* ---- The mail policy ---- */
 
 static int count_instances(const struct wizard *wizard, const struct new_unit *unit)
@@ -534,7 +515,7 @@ static void sum_up_server(struct wizard *wizard, int index)
 
     server->runs = false;
     server->runs_all = true;
-    server->n_running = 0;
+    server->n_running = server->n_companions = 0;
     server->enabled = must_boot;
     server->boot_units[0] = '\0';
     for (int i = 0; i < wizard->n_units; i++) {
@@ -543,6 +524,7 @@ static void sum_up_server(struct wizard *wizard, int index)
         server->runs |= state->runs;
         server->runs_all &= state->is_complete;
         server->n_running += state->runs && i < wizard->n_named;
+        server->n_companions += state->runs && i >= wizard->n_named;
         if (state->enabled != must_boot) {
             server->enabled = state->enabled;
             text_append(&boot_units, "%s%s", boot_units.len > 0 ? " " : "", wizard->units[i].name);

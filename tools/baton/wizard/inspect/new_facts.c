@@ -135,6 +135,7 @@ const struct new_fact_kind new_linux_facts[] = {
     {"print_service_facts", "site", {is_unit, is_port, is_name}},
     {"print_storage_facts", "mount-point", {is_path}},
     {"print_storage_facts", "mount-user", {is_path, is_unit}},
+    {"print_place_use", "place-use", {is_name}},
     {"print_site_facts", "running", {is_unit}},
     {"print_site_facts", "account", {is_unit, is_plain}},
     {"print_site_facts", "replica", {is_unit}},

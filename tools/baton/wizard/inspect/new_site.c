@@ -65,7 +65,9 @@ static bool serves_protocol(const struct wizard *wizard, const char *unit, const
 
 static bool exclude_unit(struct search *search, const char *unit, const char *why)
 {
-    fprintf(search->wizard->out, "%s is left as it is: %s.\n", unit, why);
+    if (search->wizard->args->with == nullptr) {
+        fprintf(search->wizard->out, "%s is left as it is: %s.\n", unit, why);
+    }
     json_object_set_new(search->excluded, unit, json_true());
     return false;
 }
@@ -292,6 +294,27 @@ static void add_clients(struct search *search)
     json_decref(running);
 }
 
+static void report_other_clients(struct search *search)
+{
+    json_t *running = new_list_facts(search->wizard, nullptr, "running", NEW_REPORTED), *unused;
+    char used[NEW_WORD_SIZE], why[2 * NEW_WORD_SIZE];
+    const char *unit;
+
+    json_object_foreach(running, unit, unused)
+    {
+        json_t *visited = json_object();
+
+        if (json_object_get(search->found, unit) == nullptr &&
+            json_object_get(search->excluded, unit) == nullptr &&
+            uses_service(search, unit, visited, used)) {
+            snprintf(why, sizeof why, "it uses %s, but may only be monitoring it", used);
+            exclude_unit(search, unit, why);
+        }
+        json_decref(visited);
+    }
+    json_decref(running);
+}
+
 /* Nothing shows what these are for, so they are not optional. */
 static void add_storage_users(struct search *search)
 {
@@ -353,6 +376,7 @@ json_t *new_find_site(struct wizard *wizard)
         add_clients(&search);
         add_storage_users(&search);
         add_clients(&search);
+        report_other_clients(&search);
     }
     for (int i = 0; i < wizard->n_named; i++) {
         json_object_del(search.found, wizard->units[i].name);

@@ -27,6 +27,15 @@ print_storage_facts() {
     done
 }
 
+# Reports whether the directory $1 is on this server, and a service works there, or keeps PHP's sessions there.
+print_place_use() {
+    if [ -h "$1" ] || [ ! -d "$1" ] || [ "$(run_limited 2 stat -c %m -- "$1" 2>/dev/null)" != "$(stat -c %m -- "${1%/*}")" ]; then
+        return 0
+    fi
+    printf '%s\n' "$1" | list_data_users | awk '$2 ~ /\.service$/ { print "place-use", $1 }'
+    find "$1" -maxdepth 1 -name 'sess_*' -printf 'place-use reads\n' -quit
+}
+
 # Prints the package of a unit.
 find_package() {
     file=$(systemctl show --value -p FragmentPath -- "$1")

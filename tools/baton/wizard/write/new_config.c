@@ -245,6 +245,9 @@ static void print_settings(const struct wizard *wizard, FILE *out)
     if (new_keeps_data_local(wizard)) {
         fputs("<set name=\"failback\" value=\"false\"/>", out);
     }
+    if (wizard->accepted[0] != '\0') {
+        new_print_escaped(out, "<set name=\"accepted\" value=\"", wizard->accepted, "\"/>");
+    }
     if (wizard->same_files != NULL) {
         new_print_escaped(out, "<set name=\"same_files\" value=\"", wizard->same_files, "\"/>");
     }
