@@ -803,6 +803,15 @@ TEST(mistakes_in_resources_are_named)
         "give one to all or to none");
 }
 
+TEST(accepted_findings_add_up)
+{
+    expect_loads(GROUP(
+        "<policy file='p.lua'><set name='accepted' value='/var/lib/a'/><set name='b' value=''/>"
+        "<set name='accepted' value='/var/lib/c'/></policy>" NODES));
+    ck_assert_int_eq(config->group[0].n_params, 2);
+    ck_assert_str_eq(config->group[0].param[0].value, "/var/lib/a,/var/lib/c");
+}
+
 TEST(failover_config_provides_address_share_and_enabled_flag)
 {
     write_failover_config(

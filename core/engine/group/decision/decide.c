@@ -174,7 +174,8 @@ static int find_failed_backend(const struct review *r)
 
     for (int i = 0; is_restart && i < r->op->step.action; i++) {
         int probe = condition_find_failed_probe(r->g, r->op->node, i);
-        bool has_failed = r->n->status.resource[i].condition.value == CONDITION_FAILED;
+        bool has_failed = r->n->status.resource[i].condition.value == CONDITION_FAILED &&
+                          r->op->restart[i] != GROUP_RESTART_SPARED;
 
         if (has_failed && probe >= 0 && (r->op->failed_probes >> probe & 1) == 0) {
             return probe;

@@ -39,7 +39,8 @@ static bool awaits_earlier(const struct group *g, int resource)
     return false;
 }
 
-/* Returns true if a probe has failed although the earlier resources have had time to serve it. */
+/* Returns true if a probe has failed although the server and the service answer, and the earlier
+ * resources have had time to serve it. */
 static bool fails_by_itself(const struct group *g, int resource)
 {
     const struct group_node *n = &g->node[g->owner];
@@ -48,9 +49,13 @@ static bool fails_by_itself(const struct group *g, int resource)
     for (int i = 0; i < resource; i++) {
         int64_t verified_ms = n->status.resource[i].history.verified_ms;
 
+        if (!g->rules.resource[i].optional && condition_has_failing_probe(g, g->owner, i)) {
+            return false;
+        }
         since_ms = verified_ms > since_ms ? verified_ms : since_ms;
     }
-    return condition_has_failed_since(g, g->owner, resource, since_ms + GROUP_RECONNECT_MS) &&
+    return n->contact.silent == GROUP_NO &&
+           condition_has_failed_since(g, g->owner, resource, since_ms + GROUP_RECONNECT_MS) &&
            !awaits_earlier(g, resource);
 }
 
