@@ -243,10 +243,11 @@ static bool begins_work(const struct group *g, const struct group_record *record
 static const char *name_work(const struct controller *controller, const struct group_record *record)
 {
     const struct group *g = controller_group(controller);
+    bool only_observes = controller_drill_state(controller)->only_observes;
 
     if (begins_work(g, record)) {
         if (controller_drill_state(controller)->phase != CONTROLLER_DRILL_NONE) {
-            return "drill";
+            return only_observes ? NULL : "drill";
         }
         if (g->move.kind == GROUP_MOVE_MANUAL) {
             return g->move.by_operator ? "failover" : "move";
@@ -264,9 +265,8 @@ static const char *name_work(const struct controller *controller, const struct g
     case GROUP_NOTICE_MAINTENANCE_REMINDER:
         return "reminder";
     case GROUP_NOTICE_DRILLED: /* `baton new` ends with an observation, and shows its result. */
-        return controller_drill_state(controller)->only_observes ? NULL : "drill";
     case GROUP_NOTICE_DRILL_FAILED:
-        return "drill";
+        return only_observes ? NULL : "drill";
     default:
         return NULL;
     }

@@ -106,7 +106,7 @@ struct topic {
     struct warning *warnings;
     json_t *ended; /* the causes of the announced warnings that have ended since the last message */
     bool owes_end; /* one of those was the last of its incident */
-    char code[GROUP_NAME_MAX]; /* that all its warnings have had, or "" */
+    char code[GROUP_NAME_MAX]; /* that names its warnings in a subject, or "" */
 
     struct topic *next;
 };

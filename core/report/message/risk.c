@@ -4,9 +4,10 @@
 
 #include <stdio.h>
 
-#define DELAY_MS 30000 /* a quick reboot of a standby sends no message */
-#define AWAIT_MS 45000 /* for the next message of a failure that Baton does not work on */
-#define ROUND_MS 90000 /* for the other checks, of which more may fail for the same cause */
+#define DELAY_MS 30000  /* a quick reboot of a standby sends no message */
+#define AWAIT_MS 45000  /* for the next message of a failure that Baton does not work on */
+#define SHOWN_MS 600000 /* for the person to whom an observation has shown its findings */
+#define ROUND_MS 90000  /* for the other checks, of which more may fail for the same cause */
 
 static const json_t *find_problem(const json_t *status, const char *code, const char *server)
 {
@@ -144,6 +145,14 @@ static enum warning_rank rank_problem(const json_t *status, const json_t *proble
     return subject_is_about_failover(code) ? WARNING_FAILOVER : WARNING_MINOR;
 }
 
+/* `baton new` asks about the findings of its observation, and may then accept them. */
+static bool is_being_settled(const struct controller_drill *drill, const struct warning *warning)
+{
+    return drill->only_observes && !drill->kept.done &&
+           warning->began_ms <= drill->kept.last_ms + TOPIC_STALE_MS &&
+           get_age_ms(drill->kept.last_ms, warning->seen_ms) < SHOWN_MS;
+}
+
 /* Returns true while a drill or a round of checks may find more that has the warning's cause. */
 static bool awaits_findings(
     const struct controller *controller, const json_t *problem, const struct warning *warning)
@@ -151,7 +160,10 @@ static bool awaits_findings(
     if (warning->rank == WARNING_URGENT && !member_equals(problem, "code", "check-failed")) {
         return false;
     }
-    if (controller_drill_state(controller)->phase != CONTROLLER_DRILL_NONE) {
+
+    const struct controller_drill *drill = controller_drill_state(controller);
+
+    if (drill->phase != CONTROLLER_DRILL_NONE || is_being_settled(drill, warning)) {
         return true;
     }
     return controller_is_rechecking(controller) &&

@@ -27,6 +27,7 @@ static const struct {
     {"unavailable", "clients are REFUSED", true},
     {"probe-failed", "a probe fails", true},
     {"probe-warning", "a probe warns", false},
+    {"optional-resource", "an optional resource has failed", false},
     {"clock", "the clock is wrong", true},
     {"local-data", "it can't fail over: its data is not shared", false},
     {"mail-blocked", "queued mail is stuck", true},
@@ -187,7 +188,12 @@ static void add_risk(struct subject *subject, const struct topic *topic)
     int row = find_words(code);
 
     /* A probe's warning that clients feel is more than a warning. */
-    if (row >= 0 && !(is_felt && strcmp(code, "probe-warning") == 0)) {
+    bool has_words = row >= 0 && !(is_felt && strcmp(code, "probe-warning") == 0);
+
+    if (strcmp(code, "optional-resource") == 0 && topic->server[0] != '\0') {
+        text_append(&subject->out, "an optional resource is at risk");
+        add_server(subject, topic, "on");
+    } else if (has_words) {
         text_append(&subject->out, "%s", warning_words[row].words);
         if (warning_words[row].names_server) {
             add_server(subject, topic, "on");

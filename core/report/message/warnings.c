@@ -221,6 +221,9 @@ const char *warnings_take_phase(struct topics *open, struct topic *risk, int64_t
     const struct warning *due = find_due(risk), *warning;
 
     if (due != nullptr && !is_outranked(open, due, wall_ms)) {
+        if (risk->code[0] == '\0' && due->rank == WARNING_MINOR) { /* No failover is at risk. */
+            snprintf(risk->code, sizeof risk->code, "%.*s", (int)strcspn(due->key, " "), due->key);
+        }
         announce(open, risk, due->rank, wall_ms);
         return "begin";
     }

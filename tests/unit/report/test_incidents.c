@@ -135,6 +135,10 @@ static const struct {
      "at(0, fail_check('server02', 'same-ids'), fail_check('server01', 'autostart'), local_data()),"
      "at(100, shared_data(), reload()), at(170, pass_check('server01', 'autostart'), reload()),"
      "at(240, pass_check('server02', 'same-ids'), reload())", {"check same-ids", "check autostart", "does not move"}},
+    /* An optional resource that is restarted with growing pauses. */
+    {1, 1, 1300, "mail-site",
+     "at(60, refuse_start('server01', 'nginx.service'), crash_service('server01', 'nginx.service')),"
+     "at(250, allow_start_stop('server01', 'nginx.service'))", {"an optional resource has failed", "resolved: the warning"}},
     /* A drill finds what the next round of checks would. */
     {1, 1, 250, nullptr, TRACED "at(39, fail_check('server02', 'same-ids')), at(40, drill()), at(150, pass_check('server02', 'same-ids'))",
      {"drill FAILED", "check same-ids"}},
@@ -155,6 +159,29 @@ TEST_EACH(an_incident_has_one_message_at_each_end, COUNT(counted))
         ck_assert_msg(strstr(all, counted[_i].named[i]) != nullptr, "%s", counted[_i].named[i]);
     }
     free(all);
+    json_decref(texts);
+}
+
+static void observe_at_40_s(struct topics *, struct run *run, int second)
+{
+    if (second == 40) {
+        ck_assert_int_eq(
+            controller_run_command(
+                run_get_controller(run), GROUP_CMD_OBSERVE, GROUP_NOBODY, false, "root", nullptr,
+                &(struct baton_error){}),
+            BATON_OK);
+    }
+}
+
+/* As in `baton new`, which asks about the finding. In the second round, nobody accepts it. */
+TEST_EACH(the_finding_of_an_observation_waits_for_its_person, 2)
+{
+    const char *events = _i == 0 ? TRACED "at(39, local_data()), at(300, shared_data(), reload())"
+                                 : TRACED "at(39, local_data())";
+    json_t *texts = messages_play(&(struct messages_story){nullptr, events, 700, observe_at_40_s});
+
+    messages_expect(
+        texts, (const char *const[]){_i == 0 ? nullptr : "6[56]? *is not shared*", nullptr});
     json_decref(texts);
 }
 

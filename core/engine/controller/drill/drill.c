@@ -53,6 +53,7 @@ void drill_abort(struct controller *c, const char *why)
     char text[GROUP_TEXT_MAX];
 
     snprintf(text, sizeof text, "drill not started: %.*s", GROUP_TEXT_MAX - 20, why);
+    c->drill.state.only_observes = false; /* A scheduled drill has not replaced the last one. */
     end_drill(c, GROUP_DRILL_FAILED, text);
 }
 
