@@ -1,6 +1,5 @@
-/* Follows failures and planned work. The history says which of the two has happened, and the list
- * of problems whether it lasts. The group's events add the steps, and say that Baton has acted. */
-#include "base/date.h"
+/* Follows failures. The history says whether one or planned work has happened, and the list of
+ * problems whether it lasts. */
 #include "base/names.h"
 #include "report/history/wording.h"
 #include "report/message/internal.h"
@@ -11,7 +10,6 @@
 #define RESULT_MS   10000  /* the first message waits this long for the result of a start */
 #define HANDOVER_MS 25000  /* and this long for a member of the pool that reaches the servers */
 #define STUCK_MS    120000 /* after this time, Baton will hardly end a failure by itself */
-#define ACTIONS_MAX 12
 
 /* Returns true if the entry has had an incident of the history, and `history` is not that. */
 static bool has_other_history(const struct entry *entry, const json_t *history)
@@ -27,9 +25,7 @@ static bool has_led_to(const struct entry *work, const json_t *history)
     return is_failed_move || !has_other_history(work, history);
 }
 
-/* The failure continues the group's suspected one, and the planned work that has led to it. Other
- * work keeps its own message. */
-static struct topic *open_failure(
+struct topic *failure_open(
     struct topics *open, const char *group, const struct recent *recent, const char *server,
     const char *cause, int64_t wall_ms)
 {
@@ -62,8 +58,7 @@ static struct topic *open_failure(
     return failure;
 }
 
-/* Returns the group's entry in a suspected failure, which is opened if need be. */
-static struct entry *suspect_failure(
+struct entry *failure_suspect(
     struct topics *open, const char *group, const char *server, const char *cause, int64_t wall_ms)
 {
     struct topic *topic = topic_find(open, TOPIC_SUSPECTED, group, NULL);
@@ -74,11 +69,6 @@ static struct entry *suspect_failure(
     }
     topic->active_ms = wall_ms;
     return topic_get_entry(topic, group);
-}
-
-static const char *get_server(const struct group *g, int node)
-{
-    return node >= 0 ? g->node[node].name : "";
 }
 
 /* Returns true if the node's last status has more of the service than an address. */
@@ -113,8 +103,7 @@ static bool has_postgres(const struct group *g)
     return is_found;
 }
 
-/* Notes the servers in the group's entry, if several of them run the service now. */
-static void note_writers(struct topic *topic, const struct group *g)
+void failure_note_writers(struct topic *topic, const struct group *g)
 {
     struct entry *entry = topic_get_entry(topic, g->name);
     char names[GROUP_TEXT_MAX] = "";
@@ -139,11 +128,6 @@ static void note_writers(struct topic *topic, const struct group *g)
     }
 }
 
-static bool is_failure(const json_t *history)
-{
-    return member_equals(history, "kind", "failure");
-}
-
 /* Returns the incident of the history that the entry is about, or NULL. Planned work that follows a
  * failure is not part of it. */
 static const json_t *find_history(
@@ -153,9 +137,9 @@ static const json_t *find_history(
     bool is_next = entry->down_ms != 0 && get_integer(history, "id") != entry->now.history_id;
 
     if (topic->kind == TOPIC_PLANNED) {
-        return is_failure(history) ? NULL : history;
+        return is_failure_incident(history) ? NULL : history;
     }
-    return is_next && !entry->is_planned && !is_failure(history) ? NULL : history;
+    return is_next && !entry->is_planned && !is_failure_incident(history) ? NULL : history;
 }
 
 static void copy_history(struct entry *entry, const json_t *history)
@@ -171,7 +155,7 @@ static void copy_history(struct entry *entry, const json_t *history)
     entry->is_at_most |= bound == OUTAGE_AT_MOST;
     entry->is_at_least |= bound == OUTAGE_AT_LEAST;
     entry->is_unknown = json_is_null(json_object_get(history, "outage_ms"));
-    entry->is_planned = !is_failure(history);
+    entry->is_planned = !is_failure_incident(history);
     if (has_text(history, "verdict") && strcmp(entry->verdict, "failed") != 0) {
         text_copy(entry->verdict, sizeof entry->verdict, get_string(history, "verdict"));
     }
@@ -187,7 +171,7 @@ void failure_note_successor(
     if (entry == nullptr || history == nullptr || !has_other_history(entry, history)) {
         return;
     }
-    if (is_failure(history)) {
+    if (is_failure_incident(history)) {
         entry->is_over = entry->is_planned || entry->verdict[0] != '\0';
     } else {
         entry->is_over = controller_drill_state(controller)->phase != CONTROLLER_DRILL_NONE;
@@ -216,183 +200,6 @@ void failure_read_history(
         !topic->is_announced && topic->entries->next == NULL) {
         text_copy(topic->server, sizeof topic->server, get_server(g, outage->node));
     }
-}
-
-/* ---- Events ---- */
-
-/* Returns true if the record shows that Baton has begun to move or repair the service. The policy
- * repeats a move that a hook has vetoed, so a repeated one counts only after its first step. */
-static bool begins_work(const struct group *g, const struct group_record *record)
-{
-    bool is_planned = g->move.kind == GROUP_MOVE_MANUAL || g->move.kind == GROUP_MOVE_FAILBACK;
-    bool is_retry = is_planned && !g->move.by_operator && g->planned.failed > 0;
-    bool is_restoring = g->move.kind == GROUP_MOVE_RESTORE && !g->move.by_operator;
-
-    if (g->move.kind == GROUP_MOVE_START || topic_find_side_repair(g) != NULL) {
-        return false;
-    }
-    if (record->kind == GROUP_REC_STEP_END) {
-        return is_retry || is_restoring || g->move.kind == GROUP_MOVE_FAILOVER;
-    }
-    return !is_retry &&
-           (record->notice == GROUP_NOTICE_FAILOVER || record->notice == GROUP_NOTICE_FAILBACK ||
-            record->notice == GROUP_NOTICE_REMEDIATION);
-}
-
-/* Returns the name of the planned work that the record reports, or NULL. */
-static const char *name_work(const struct controller *controller, const struct group_record *record)
-{
-    const struct group *g = controller_group(controller);
-    bool only_observes = controller_drill_state(controller)->only_observes;
-
-    if (begins_work(g, record)) {
-        if (controller_drill_state(controller)->phase != CONTROLLER_DRILL_NONE) {
-            return only_observes ? NULL : "drill";
-        }
-        if (g->move.kind == GROUP_MOVE_MANUAL) {
-            return g->move.by_operator ? "failover" : "move";
-        }
-        if (g->move.kind == GROUP_MOVE_FAILBACK) {
-            return "failback";
-        }
-        return g->move.kind == GROUP_MOVE_RESTORE && g->move.by_operator ? "restart" : NULL;
-    }
-    switch (record->kind == GROUP_REC_NOTICE ? record->notice : GROUP_NOTICE_TRANSITION) {
-    case GROUP_NOTICE_PAUSED:
-        return g->wanted == GROUP_WANT_STOPPED ? "stop" : "pause";
-    case GROUP_NOTICE_MAINTENANCE:
-        return "maintenance";
-    case GROUP_NOTICE_MAINTENANCE_REMINDER:
-        return "reminder";
-    case GROUP_NOTICE_DRILLED: /* `baton new` ends with an observation, and shows its result. */
-    case GROUP_NOTICE_DRILL_FAILED:
-        return only_observes ? NULL : "drill";
-    default:
-        return NULL;
-    }
-}
-
-/* Returns true for the result of something that Baton or an operator has done. */
-static bool is_action(const struct group_record *record)
-{
-    const unsigned results =
-        1u << GROUP_NOTICE_COMPLETED | 1u << GROUP_NOTICE_CANCELLED | 1u << GROUP_NOTICE_FAILED |
-        1u << GROUP_NOTICE_UNEXPECTED | 1u << GROUP_NOTICE_PAUSED | 1u << GROUP_NOTICE_MAINTENANCE |
-        1u << GROUP_NOTICE_DRILLED | 1u << GROUP_NOTICE_DRILL_FAILED | 1u << GROUP_NOTICE_NOTED;
-
-    if (record->kind == GROUP_REC_STEP_END) {
-        bool has_failed_start =
-            record->outcome == GROUP_FAIL && strncmp(record->name, "start ", 6) == 0;
-        bool has_switched = record->step_kind == GROUP_STEP_POWER && record->outcome == GROUP_OK;
-
-        return record->step_kind == GROUP_STEP_FENCE || has_switched || has_failed_start;
-    }
-    if (record->notice == GROUP_NOTICE_REMEDIATION) {
-        return record->value[0] == 0;
-    }
-    return (results >> record->notice & 1) != 0;
-}
-
-static void add_action(struct entry *entry, const char *text, int64_t wall_ms)
-{
-    json_t *actions = entry->actions;
-    const char *last = json_string_value(json_array_get(actions, json_array_size(actions) - 1));
-    char time[DATE_SIZE];
-
-    if (last != NULL && strstr(last, text) != NULL) {
-        return;
-    }
-    if (json_array_size(actions) >= ACTIONS_MAX) {
-        json_array_remove(actions, ACTIONS_MAX / 2);
-        json_array_set_new(actions, ACTIONS_MAX / 2, json_string("(more are in the history)"));
-    }
-    if (strcmp(text, entry->cause) != 0) {
-        json_array_append_new(
-            actions, json_sprintf("%s %s", date_format(wall_ms, false, time), text));
-    }
-}
-
-/* A drill's cause is that of its incident, and not that of its first move or of its end. */
-static struct topic *open_planned(
-    struct topics *open, const struct group *g, const struct recent *recent, const char *work,
-    const char *cause)
-{
-    const json_t *history = recent_find_incident(recent, g->wall_ms);
-
-    if (strcmp(work, "drill") == 0 && history != NULL) {
-        cause = get_string(history, "cause");
-    }
-
-    struct topic *planned = topic_join(open, TOPIC_PLANNED, "", g->name, cause, g->wall_ms);
-    struct entry *entry = topic_get_entry(planned, g->name);
-
-    if (strcmp(entry->verdict, "failed") != 0) {
-        text_copy(entry->work, sizeof entry->work, work);
-    }
-    return planned;
-}
-
-/* Returns the failure or planned work that the record belongs to or begins, or NULL. */
-static struct topic *assign_record(
-    struct topics *open, const struct controller *controller, const struct recent *recent,
-    const struct group_record *record)
-{
-    const struct group *g = controller_group(controller);
-    struct topic *failure = topic_find(open, TOPIC_FAILURE, g->name, NULL);
-    bool has_failed = is_failure(recent_find_incident(recent, g->wall_ms));
-    bool is_notice = record->kind == GROUP_REC_NOTICE, is_work = begins_work(g, record);
-    const char *cause = is_work ? g->move.why : record->text, *work = name_work(controller, record);
-    const char *server = get_server(g, is_work ? g->home : record->node);
-    bool is_alarm =
-        record->notice == GROUP_NOTICE_FAILED || record->notice == GROUP_NOTICE_UNEXPECTED;
-    bool ends_drill = is_notice && record->notice == GROUP_NOTICE_DRILL_FAILED;
-
-    if (failure != NULL) {
-        return failure;
-    }
-    if ((has_failed && (is_work || ends_drill)) || (is_notice && is_alarm)) {
-        return open_failure(open, g->name, recent, server, cause, g->wall_ms);
-    }
-    if (is_notice && record->notice == GROUP_NOTICE_DOWN) {
-        suspect_failure(open, g->name, server, cause, g->wall_ms);
-    }
-    if (work != NULL) {
-        return open_planned(open, g, recent, work, cause);
-    }
-    return topic_find(open, TOPIC_PLANNED, g->name, NULL);
-}
-
-void topic_add_record(
-    struct topics *open, const struct controller *controller, const struct recent *recent,
-    const struct group_record *record)
-{
-    const struct group *g = controller_group(controller);
-    bool is_notice = record->kind == GROUP_REC_NOTICE;
-    char text[CONTROLLER_RECORD_TEXT_MAX];
-    struct topic *topic;
-    struct entry *entry;
-
-    if (!is_notice && record->kind != GROUP_REC_STEP_END) {
-        return;
-    }
-    failure_note_successor(open, controller, recent);
-    topic = assign_record(open, controller, recent, record);
-    entry = topic_get_entry(topic, g->name);
-    if (entry == NULL) {
-        return;
-    }
-    if (is_notice && record->notice == GROUP_NOTICE_UNEXPECTED) {
-        note_writers(topic, g);
-    }
-    if (is_notice &&
-        (record->notice == GROUP_NOTICE_CANCELLED || record->notice == GROUP_NOTICE_FAILED)) {
-        entry->is_cancelled = record->notice == GROUP_NOTICE_CANCELLED;
-    }
-    if (is_action(record)) {
-        topic->active_ms = g->wall_ms;
-        add_action(entry, controller_format_record(g, record, text), g->wall_ms);
-    }
-    failure_read_history(topic, controller, recent);
 }
 
 /* ---- Problems ---- */
@@ -451,7 +258,7 @@ static bool is_deliberate(const struct group *g, const struct recent *recent)
         condition_find_awaited(g, g->owner) >= 0) {
         return true;
     }
-    return g->wanted != GROUP_WANT_RUNNING || (history != NULL && !is_failure(history));
+    return g->wanted != GROUP_WANT_RUNNING || (history != NULL && !is_failure_incident(history));
 }
 
 /* Opens and returns a failure if the trouble has lasted, or needs a person. Else returns NULL. */
@@ -463,7 +270,7 @@ static struct topic *confirm_failure(
     bool is_down = find_problem(status, "down") != NULL;
     const char *server = is_down ? get_server(g, g->home) : get_string(trouble, "subject");
     const char *cause = get_string(trouble, "cause");
-    struct entry *entry = suspect_failure(open, g->name, server, cause, wall_ms);
+    struct entry *entry = failure_suspect(open, g->name, server, cause, wall_ms);
     bool needs_person = find_problem(status, "blocked") != NULL;
 
     if (is_deliberate(g, recent) || !member_equals(trouble, "severity", "critical")) {
@@ -472,7 +279,7 @@ static struct topic *confirm_failure(
     if (needs_person || is_long_outage(status) || is_long_start(g) ||
         get_age_ms(entry->began_ms, wall_ms) >= EXCUSED_MS ||
         get_age_ms(entry->excused_ms, wall_ms) >= SUSPECT_MS) {
-        return open_failure(open, g->name, recent, server, cause, wall_ms);
+        return failure_open(open, g->name, recent, server, cause, wall_ms);
     }
     return NULL;
 }
@@ -536,7 +343,7 @@ void failure_update(
     struct entry *entry = topic_get_entry(topic, g->name);
 
     if (g->blocked == GROUP_BLOCKED_SPLIT_BRAIN) {
-        note_writers(topic, g);
+        failure_note_writers(topic, g);
     }
     if (is_served) {
         entry->is_down = false;

@@ -119,6 +119,16 @@ static inline int64_t get_age_ms(int64_t then_ms, int64_t wall_ms)
     return llabs(wall_ms - then_ms);
 }
 
+static inline const char *get_server(const struct group *g, int node)
+{
+    return node >= 0 ? g->node[node].name : "";
+}
+
+static inline bool is_failure_incident(const json_t *history)
+{
+    return member_equals(history, "kind", "failure");
+}
+
 /* ---- topic.c ---- */
 
 struct topic *topic_add(struct topics *open, enum topic_kind kind);
@@ -145,6 +155,16 @@ const char *topic_find_side_repair(const struct group *g);
 
 /* ---- failure.c ---- */
 
+/* The failure continues the group's suspected one, and the planned work that has led to it. Other
+ * work keeps its own message. */
+struct topic *failure_open(
+    struct topics *open, const char *group, const struct recent *recent, const char *server,
+    const char *cause, int64_t wall_ms);
+/* Returns the group's entry in a suspected failure, which is opened if need be. */
+struct entry *failure_suspect(
+    struct topics *open, const char *group, const char *server, const char *cause, int64_t wall_ms);
+/* Notes the servers in the group's entry, if several of them run the service now. */
+void failure_note_writers(struct topic *topic, const struct group *g);
 /* Returns true for a problem of the service itself, as opposed to one of its next failover. */
 bool failure_includes(const json_t *problem);
 /* Marks the group's failure as over, if the history has begun an incident that is no part of it. */
