@@ -7,6 +7,7 @@
 #define DELAY_MS 30000  /* a quick reboot of a standby sends no message */
 #define AWAIT_MS 45000  /* for the next message of a failure that Baton does not work on */
 #define SHOWN_MS 600000 /* for the person to whom an observation has shown its findings */
+#define APART_MS 180000 /* an optional resource that is down so long has a cause of its own */
 #define ROUND_MS 90000  /* for the other checks, of which more may fail for the same cause */
 
 static const json_t *find_problem(const json_t *status, const char *code, const char *server)
@@ -208,6 +209,11 @@ static void add_problem(
     track_warning(warning, group, wall_ms);
     warnings_note_seen(open, risk, warning, wall_ms);
     if (warning->is_reported) {
+        /* Its users wait for it, so its end needs a message even if a failure's has listed it. */
+        if (member_equals(problem, "code", "optional-resource") &&
+            get_age_ms(warning->began_ms, wall_ms) >= APART_MS) {
+            warning->is_announced = risk->is_announced = true;
+        }
         return;
     }
     warning->rank = rank_problem(status, problem);

@@ -139,6 +139,9 @@ static const struct {
     {1, 1, 1300, "mail-site",
      "at(60, refuse_start('server01', 'nginx.service'), crash_service('server01', 'nginx.service')),"
      "at(250, allow_start_stop('server01', 'nginx.service'))", {"an optional resource has failed", "resolved: the warning"}},
+    {1, 2, 1300, "mail-site",
+     FENCE "at(60, refuse_start('server02', 'nginx.service'), crash 'server01'),"
+     "at(300, allow_start_stop('server02', 'nginx.service'))", {"nginx.service is down", "resolved: the warning"}},
     /* A drill finds what the next round of checks would. */
     {1, 1, 250, nullptr, TRACED "at(39, fail_check('server02', 'same-ids')), at(40, drill()), at(150, pass_check('server02', 'same-ids'))",
      {"drill FAILED", "check same-ids"}},
