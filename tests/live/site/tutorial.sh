@@ -40,6 +40,7 @@ check "the test message has arrived" messages_expect TEST
 if [ "${2:-}" != no-drill ]; then
     check "the drill passes" manual_type server03 $page drill
     require "... and all is well" wait_for lab_all_well server01
+    check "a message says so" messages_expect 'drill passed'
     check "preflight passes" lab_baton preflight mail
 fi
 check "no message reports a failure" not grep -rEi 'Subject.*(fail|DOWN|at risk)' "$MAILBOX"
@@ -64,17 +65,18 @@ has_no_incident() { lab_baton history mail --incidents --json | jq -e 'all(.inci
 require "no incident is open" wait_for has_no_incident
 MAILS_READ=$(messages_count mail)
 lab_power_off server01
-check "the power cut raises an alarm" messages_expect server01
+check "the power cut raises an alarm" messages_expect 'a failure on server01'
 require "server02 takes over by itself" wait_for lab_is_active server02
 check "the status reads as on the page" wait_for lab_headline_has "$(grep '^mail runs on server02' "$(manual_file $page)")"
 check "mail, submission, logins and webmail work" wait_for site_serves new
 check "the old mail is there" site_has_mail old-received
 check "each accepted mail arrives while server01 is off" promise wait_for site_has_delivered "$(count_accepted)"
+check "a second message ends the incident" messages_expect 'mail is up: server01 still needs repair'
 
 lab_boot server01
-require "server01 returns as the standby" wait_for lab_all_well server02
-check "a second message ends the incident" messages_expect 'Subject: [^:]*: .*resolved'
+require "server01 returns as the standby" wait_for lab_headline_has 'runs on server02\. server01 is ready'
+check "the incident has sent no other message" test "$(messages_count mail)" -eq "$MAILS_READ"
 check "the failback" manual_type server03 $page failback
 check "the site works on server01 again" wait_for site_serves back
-check "the incident has sent no other message" test "$(messages_count mail)" -eq "$MAILS_READ"
+check "the next message is about the failback" messages_expect 'planned work: failback'
 check "each accepted mail has arrived" promise wait_for site_has_delivered "$(count_accepted)"
