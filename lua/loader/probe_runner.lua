@@ -71,7 +71,9 @@ end
 ---@param refusal Refusal
 ---@return boolean?
 function probe_runner.judge_refusal(list, p, node, refusal)
-    return require("refusals").judge(list, p, kinds[p.kind].request(p, node), node, refusal)
+    return require("refusals").judge(p, node, refusal, function(tries_loopback)
+        return require("witness").send_mail(list, p, kinds[p.kind].request(p, node), node, refusal.code, tries_loopback)
+    end)
 end
 
 --- Finds out whether the probe's service is only full; see sessions.judge. Waits.

@@ -1,10 +1,12 @@
 --- Runs a node's status check for the host, and gives a policy the resulting conditions.
 
 local data_findings = require "data_findings"
+local optional_data = require "optional_data"
 
 local status_runner = {}
 
 local core -- the host's primitives
+local is_reviewed = false -- the data of optional resources, against this configuration
 
 --- Passes the host's primitives to this module, and returns the module.
 ---@param primitives table
@@ -18,6 +20,10 @@ end
 function status_runner.track_pending(list)
     local record = list:get_start_record()
     record.old:track_pending()
+    if record.observations.seen.optional_data and not is_reviewed then
+        is_reviewed = true
+        optional_data.review(record.observations, list)
+    end
     data_findings.publish(record.observations)
     if list.mail_queue then
         list.mail_queue:restore()

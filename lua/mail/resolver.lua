@@ -103,7 +103,7 @@ local function serves_dns(r)
     return r.port == DNS_PORT or (program ~= nil and (" " .. dns.services .. " "):find(" " .. program .. " ") ~= nil)
 end
 
---- Returns the probe. If a DNS server moves with the group, a standby may lack its resolver by design, and is not asked.
+--- Returns the probe. If a DNS server moves with the group, a standby lacks it by design, and is not asked.
 ---@param list ResourceList
 ---@param recipient? string  that of the SMTP probe
 ---@param postfix? PostfixInstance

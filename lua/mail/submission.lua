@@ -1,10 +1,9 @@
 --- The test of the ports on which users hand in mail, if master.cf has them. It runs on the node and only awaits the
 --- greeting: a recipient without a login would be logged as an attack.
 
-local postfix_settings = require "postfix_settings"
-local remote           = require "remote"
-local shared_text      = require "shared_text"
-local standing         = require "standing"
+local remote      = require "remote"
+local shared_text = require "shared_text"
+local standing    = require "standing"
 
 local submission = {}
 

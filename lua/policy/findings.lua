@@ -8,6 +8,9 @@ local tables         = require "tables"
 
 local findings = {}
 
+--- Begins the name of a check that concerns only optional resources, and so holds no move; see READINESS_OPTIONAL.
+findings.OPTIONAL = "optional-"
+
 local PORT_FINDINGS = tables.to_set { "address", "certificate", "firewall", "queue", "replica" }
 
 --- Returns the places whose data moves with the service: the share, and the directories of the disks.

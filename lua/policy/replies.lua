@@ -19,6 +19,7 @@ replies.FULL = 75
 ---@field sessions? boolean  if the service answers its open sessions, the probe passes
 ---@field peers? boolean     what other nodes answer may make it a failure; see refusal.c
 ---@field write? boolean     if a second write with more patience completes, the probe passes
+---@field lasts? boolean     no restart changes it
 ---@field mappable? boolean  a policy may give a code this reply
 
 --- By the names of core/engine/group/reply.h.
@@ -31,7 +32,7 @@ replies.MEANINGS = {
     full           = { outcome = "warn", mappable = true }, -- has no free connection; a restart would end the others
     no_space       = { outcome = "warn" }, -- a full share is full for all nodes
     misfit         = { outcome = "warn" }, -- the site answers, but the probe no longer fits it
-    no_mailbox     = { outcome = "warn", error = true, peers = true }, -- the recipient is unknown
+    no_mailbox     = { outcome = "warn", error = true, peers = true, lasts = true }, -- the recipient is unknown
     unavailable    = { outcome = "warn", error = true, peers = true, mappable = true },
     deferred       = { outcome = "warn", error = true, peers = true }, -- a mail server's limit for this client
     refused        = { outcome = "warn", error = true, peers = true }, -- any other refusal of the mail

@@ -1,5 +1,6 @@
 --- Preflight checks that compare each server with the one where the service is known to work; see reference.lua.
 
+local findings     = require "findings"
 local reference    = require "reference"
 local remote       = require "remote"
 local tables       = require "tables"
@@ -137,11 +138,18 @@ end
 
 --- Returns the checks of a group's resources.
 ---@param resources Resource[]
+---@param are_optional? boolean  compare only the optional ones, instead of only the others
 ---@return Check[]
-function comparison.make_checks(resources)
-    local units = comparison.list_units(resources)
+function comparison.make_checks(resources, are_optional)
+    local prefix, units = are_optional and findings.OPTIONAL or "", {}
+    for _, unit in ipairs(comparison.list_units(resources)) do
+        local is_optional = tables.find(resources, function(r) return r.unit == unit and r.optional end) ~= nil
+        if is_optional == (are_optional == true) then
+            table.insert(units, unit)
+        end
+    end
     local directories = tables.join({ group.share }, tables.list_field(resources, "directory"))
-    if #group.nodes < 2 then
+    if #group.nodes < 2 or (are_optional and not units[1]) then
         return {}
     elseif remote.on_windows() then
         local checks = {}
@@ -153,11 +161,11 @@ function comparison.make_checks(resources)
         return {}
     end
     local checks = {
-        make_check({ name = "same-software", title = "version and unit files are as on the active node" },
+        make_check({ name = prefix .. "same-software", title = "version and unit files are as on the active node" },
             make_fetcher(SOFTWARE, table.unpack(units)), compare_software),
     }
     if directories[1] then
-        local item = { name = "same-ids", title = "user and group IDs are as on the active node" }
+        local item = { name = prefix .. "same-ids", title = "user and group IDs are as on the active node" }
         local script = remote.LIMIT .. tostring(unit_scripts.READ_SERVICE) .. "\n"
             .. script_file "readiness/accounts.sh"
         local fetch = make_fetcher(script, table.concat(units, " "), table.unpack(directories))

@@ -10,9 +10,7 @@ local unit_scripts = require "unit_scripts"
 
 local disk_users = {}
 
-local FIND = shared_text.new(remote.LIMIT .. tostring(unit_scripts.READ_SERVICE) .. script_file "linux/sockets.sh"
-    .. "\n" .. script_file "readiness/processes.sh" .. "\n" .. script_file "linux/mounts.sh" .. "\n"
-    .. script_file "linux/disk_users.sh" .. "\n" .. script_file "readiness/disk_users.sh")
+local FIND = shared_text.new(script_file "readiness/processes.sh" .. "\n" .. script_file "readiness/disk_users.sh")
 
 local NAMED_MAX = 4 -- units in one result; the status cuts longer texts off
 
@@ -30,7 +28,8 @@ local function list_services(resources)
 end
 
 local function check_users(resources, active)
-    local command = remote.shell(FIND, table.concat(list_services(resources), " "),
+    local script = shared_text.join(unit_scripts.READ_SERVICE, unit_scripts.LINKS, FIND)
+    local command = remote.shell(script, table.concat(list_services(resources), " "),
         table.concat(tables.list_field(resources, "directory"), "\n"), commands.unit_name "")
     local result = active:exec { command = command, timeout = 25 }
     if not result.ok then

@@ -7,6 +7,7 @@
 local data_findings  = require "data_findings"
 local drill_checks   = require "drill_checks"
 local duration       = require "duration"
+local optional_data  = require "optional_data"
 local remote         = require "remote"
 local restart_check  = require "restart_check"
 local service_checks = require "service_checks"
@@ -145,6 +146,13 @@ local function trace(self, node, seconds)
         return true, "no files were observed: " .. why
     elseif not seen then
         return false, why
+    end
+    for i, r in ipairs(self.list) do
+        local writes = r.optional and seen.optional_writes[r.name]
+        local was_seen = r.optional and not seen.gap and self.list:get_state(node, i) == "running"
+        if writes or was_seen then
+            optional_data.set(store, r.name, node, "traced", writes or {})
+        end
     end
     save_trace(store, tables.list_field(self.parts, "name"), node, seen)
     return true, ("observed the service's files for %s, across a restart of %s")

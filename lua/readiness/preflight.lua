@@ -740,7 +740,7 @@ function preflight.make_checks(spec, tools)
     if tables.list_field(spec.resources, "directory")[1] then
         table.insert(list, require("disk_users").make_check(spec.resources, assembled.find_active_node))
     end
-    list = tables.join(list, comparison.make_checks(spec.resources))
+    list = tables.join(list, comparison.make_checks(spec.resources), comparison.make_checks(spec.resources, true))
     list = tables.join(list, service_checks.make(tools.list, assembled.find_active_node,
         function(node) return is_serving(tools.list, node) end))
     local same_files = setting_values.values.same_files or {}
@@ -749,6 +749,9 @@ function preflight.make_checks(spec, tools)
     local steps, drill_checks = drill.new(tools.list, units, harmless_reads)
     if same_files[1] or (steps.parts[1] and #group.nodes > 1) then
         table.insert(list, require("same_files").make_check(tools.list, same_files, harmless_reads))
+    end
+    if #group.nodes > 1 and tables.find(spec.resources, function(r) return r.optional and r.unit end) then
+        table.insert(list, require("same_files").make_check(tools.list, {}, harmless_reads, true))
     end
     list = tables.join(list, #group.nodes > 1 and drill_checks or {})
     if group.share and can_reach_share(spec) then

@@ -61,7 +61,7 @@ end
 -- Returns the sums of all buckets, or of the files in `buckets`; or nil and an error. A node whose files are as in
 -- `known` reads none of them. Waits.
 local function fetch_sums(self, pair, node, buckets, known)
-    local reads = self.list:get_start_record().observations.seen.reads
+    local reads = self.get_reads()
     local result = node:exec { input = table.concat(reads, "\n") .. "\n", timeout = TIMEOUT, output_max = 1 << 20,
         confidential = true, summary = "compare the service's files",
         command = remote.shell(self.variables .. tostring(FILES), pair.own_names, known and known.stamp or "",
@@ -201,17 +201,22 @@ end
 ---@param list ResourceList
 ---@param paths string[]  the setting: files, and on Linux also directories
 ---@param harmless string  see harmless_paths.match_reads
+---@param are_optional? boolean  compare the files that only optional resources have read, instead of the others
 ---@return Check
-function same_files.make_check(list, paths, harmless)
-    local spec = { name = "same-files", title = "the service's files are as on the active node", advice = ADVICE }
+function same_files.make_check(list, paths, harmless, are_optional)
+    local spec = { name = (are_optional and findings.OPTIONAL or "") .. "same-files", advice = ADVICE,
+        title = "the service's files are as on the active node" }
+    local function get_reads()
+        return list:get_start_record().observations.seen[are_optional and "optional_reads" or "reads"] or {}
+    end
     function spec.is_empty()
-        return not (paths[1] or list:get_start_record().observations.seen.reads[1])
+        return not (paths[1] or get_reads()[1])
     end
     if remote.on_windows() then
         spec.windows, spec.required = script_file "inventory/files.ps1", paths
         return inventory.make_check(spec)
     end
-    local self = { list = list, paths = {}, known = {} }
+    local self = { get_reads = get_reads, paths = {}, known = {} }
     for i, path in ipairs(paths) do
         self.paths[i] = path:gsub("/+", "/"):gsub("(.)/$", "%1")
     end

@@ -1,16 +1,17 @@
 --- The readiness checks that look at the running service: its open files, its listeners and its certificates.
 
-local advice_text  = require "advice_text"
-local assembled    = require "assembled"
-local findings     = require "findings"
-local harmless     = require "harmless_paths"
-local known_ports  = require "known_ports"
-local remote       = require "remote"
-local shared_text  = require "shared_text"
-local standing     = require "standing"
-local tables       = require "tables"
-local unit_scripts = require "unit_scripts"
-local witness      = require "witness"
+local advice_text   = require "advice_text"
+local assembled     = require "assembled"
+local findings      = require "findings"
+local harmless      = require "harmless_paths"
+local known_ports   = require "known_ports"
+local optional_data = require "optional_data"
+local remote        = require "remote"
+local shared_text   = require "shared_text"
+local standing      = require "standing"
+local tables        = require "tables"
+local unit_scripts  = require "unit_scripts"
+local witness       = require "witness"
 
 local service_checks = {}
 
@@ -29,10 +30,11 @@ local NAMED_MAX = 3 -- paths in one result; the status cuts longer texts off
 local MAIL_SERVERS = tables.to_set { "exim", "sendmail", "opensmtpd" } -- by the letters that begin a unit's name
 local HIDDEN_ADVICE = "Stop the service, and copy its files from below the mount point; see baton-rules(7)"
 
-local function list_services(list)
+-- Returns the essential services, or else the optional ones.
+local function list_services(list, are_optional)
     local services = {}
     for _, r in ipairs(list.judged) do
-        if not (r.address or r.disk) and (r.unit or r.port) then
+        if not (r.address or r.disk) and (r.unit or r.port) and not r.optional == not are_optional then
             table.insert(services, r)
         end
     end
@@ -87,8 +89,7 @@ end
 
 -- Returns the result of local_files.sh, the paths in it, and a text if files lie below a mount point. Any service may
 -- run the machine's own mail server for a moment, to send a mail. Waits.
-local function list_local_files(list, node)
-    local moving = list_moving(list)
+local function list_local_files(list, node, moving)
     local has_queue = tables.find(moving, is_mail_server) ~= nil
     local result = inspect(node, "local_files", LOCAL_FILES, moving, table.concat(findings.list_storage(list), "\n"),
         table.concat(findings.list_accepted(), "\n"), has_queue and harmless.COLD_WRITES or harmless.WRITES,
@@ -113,7 +114,7 @@ function service_checks.find_hidden_data(list, node)
     if not (list_moving(list)[1] and findings.list_storage(list)[1]) or remote.is_windows(node) then
         return nil
     end
-    local result, _, hidden = list_local_files(list, node)
+    local result, _, hidden = list_local_files(list, node, list_moving(list))
     if not result.ok and result.code ~= NO_PROCESSES then
         return ("can't list the service's open files on %s: %s"):format(node.name, remote.format_error(result))
     end
@@ -122,7 +123,7 @@ end
 
 local function check_data(list, active)
     local storage = findings.list_storage(list)
-    local result, files, hidden = list_local_files(list, active)
+    local result, files, hidden = list_local_files(list, active, list_moving(list))
     if result.code == NO_PROCESSES then
         return "skipped", "Baton sees no open files of the service on " .. active.name
     elseif not result.ok then
@@ -142,6 +143,24 @@ local function check_data(list, active)
         { storage[1] or 'a shared disk or a share (<share path="…"/> in the group)' } }
     return "local", ("a move would leave behind what the service writes on %s: %s"):format(active.name, names),
         findings.extend_advice(advice, places)
+end
+
+local function check_optional_data(list, active)
+    local store, failure = list:get_start_record().observations, nil
+    for _, r in ipairs(list_services(list, true)) do
+        local result, files = list_local_files(list, active, { r })
+        if result.ok then
+            optional_data.set(store, r.name, active, "open", files)
+        elseif result.code ~= NO_PROCESSES then
+            failure = result
+        end
+    end
+    optional_data.review(store, list)
+    local passed, detail, advice = optional_data.judge(store, { findings.list_storage(list)[1] or "a share" })
+    if passed and failure then
+        return remote.to_unknown(failure)
+    end
+    return passed, detail, advice
 end
 
 local DATABASES = tables.to_set { "postgresql", "mariadb", "mysql", "mysqld" }
@@ -200,18 +219,28 @@ function service_checks.is_reached(active, entry, port)
     return is_reached
 end
 
+-- Returns the names of the probes of the essential services, or else of the optional ones.
+local function list_probe_names(list, are_optional)
+    if not are_optional then
+        return list.own
+    end
+    return tables.join(table.unpack(tables.list_field(list_services(list, true), "probe_names")))
+end
+
 --- Returns the set of the TCP ports that the service has on the node: those of its listeners and its probes. Waits.
 ---@param list ResourceList
 ---@param node Node
+---@param are_optional? boolean  those of the optional resources, instead of the others
 ---@return table<integer, true>
-function service_checks.list_ports(list, node)
-    local ports = tables.to_set(tables.list_field(list.judged, "port"))
-    for _, name in ipairs(list.own) do
+function service_checks.list_ports(list, node, are_optional)
+    local services = list_services(list, are_optional)
+    local ports = tables.to_set(tables.list_field(services, "port"))
+    for _, name in ipairs(list_probe_names(list, are_optional)) do
         if list.probes[name].port then
             ports[list.probes[name].port] = true
         end
     end
-    for _, socket in ipairs(list_sockets(node, list_services(list)) or {}) do
+    for _, socket in ipairs(list_sockets(node, services) or {}) do
         if socket.protocol == "tcp" then
             ports[socket.port] = true
         end
@@ -269,7 +298,7 @@ local RESTART_ADVICE = 'let %s listen on all addresses and open the firewall, or
 
 -- Returns true for a resource that serves only the group's other services, on the loopback. Waits.
 local function is_backend(services, active, r)
-    local sockets = r.listen == "local" and #services > 1 and list_sockets(active, { r })
+    local sockets = r.listen == "local" and (#services > 1 or r.optional) and list_sockets(active, { r })
     return sockets and not tables.find(sockets, function(socket) return socket.port == r.port end)
 end
 
@@ -295,12 +324,12 @@ local function check_address(services, active)
 end
 
 -- A closed port refuses a connection, so a standby's firewall shows without a running service. Waits.
-local function check_firewall(list, active, node)
-    local hidden_port
-    local ports = node ~= active and tables.list_keys(service_checks.list_ports(list, active)) or {}
-    local blocked = standing.get("subjects", "firewall", node)
+local function check_firewall(list, active, node, are_optional)
+    local name, hidden_port = (are_optional and findings.OPTIONAL or "") .. "firewall", nil
+    local ports = node ~= active and tables.list_keys(service_checks.list_ports(list, active, are_optional)) or {}
+    local blocked = standing.get("subjects", name, node)
     if blocked and not tables.contains(ports, blocked) then
-        local is_retired = node ~= active and active.running and list_sockets(active, list_services(list))
+        local is_retired = node ~= active and active.running and list_sockets(active, list_services(list, are_optional))
         ports = is_retired and ports or tables.join({ blocked }, ports)
     end
     for _, port in ipairs { table.unpack(ports, 1, math.min(#ports, FIREWALL_PORTS_MAX)) } do
@@ -312,7 +341,7 @@ local function check_firewall(list, active, node)
             return remote.to_unknown(login)
         elseif is_filtered and tcp { host = active.address, port = port, timeout = 3 }.ok then
             local advice = { "open TCP port %d in the firewall of %s", port, node.name }
-            standing.set("subjects", "firewall", node, port)
+            standing.set("subjects", name, node, port)
             return false, ("a firewall blocks port %d, which is open on %s"):format(port, active.name),
                 findings.extend_advice(advice, { finding })
         elseif is_filtered then
@@ -322,7 +351,7 @@ local function check_firewall(list, active, node)
     if hidden_port then
         return "skipped", ("the controller reaches port %d neither here nor on %s"):format(hidden_port, active.name)
     end
-    standing.set("subjects", "firewall", node, nil)
+    standing.set("subjects", name, node, nil)
     return true
 end
 
@@ -356,7 +385,7 @@ local function list_tls_ports(list, services, node)
             ports[socket.port] = choose_options(socket.port, {})
         end
     end
-    for _, name in ipairs(list.own) do
+    for _, name in ipairs(list_probe_names(list, services[1].optional)) do
         local p = list.probes[name]
         local host, port = (p.url or ""):match "^https://([%w.-]+):?(%d*)"
         if host then
@@ -384,7 +413,7 @@ local function judge_dates(output)
 end
 
 local retry_at = {} -- by endpoint that has never shown a certificate, and may log each attempt as an error
-local has_seen_certificate = false -- on any node
+local has_seen_certificate = {} -- on any node; by the list of services
 
 -- Returns the result of certificate.sh, or nil if the port has shown no certificate. Waits.
 local function read_certificate(host, port, options)
@@ -398,7 +427,6 @@ local function read_certificate(host, port, options)
     local result = exec { command = command, timeout = 15 }
     if not result.ok or result.out ~= "" then
         retry_at[endpoint] = 0
-        has_seen_certificate = true
         return result
     elseif retry_at[endpoint] ~= 0 then
         retry_at[endpoint] = now() + DAY
@@ -422,7 +450,7 @@ end
 
 local function check_certificates(list, services, node, has_address)
     local valid, invalid, found = {}, {}, {}
-    local expects_certificate = has_seen_certificate
+    local expects_certificate = has_seen_certificate[services]
     for port, options in pairs(list_tls_ports(list, services, node)) do
         local finding = "certificate:" .. port
         local result
@@ -433,6 +461,7 @@ local function check_certificates(list, services, node, has_address)
                 result = read_certificate(group.addresses[1].ip, port, options)
             end
         end
+        has_seen_certificate[services] = has_seen_certificate[services] or result ~= nil
         if result and not result.ok then
             return remote.to_unknown(result)
         end
@@ -461,13 +490,53 @@ end
 
 -- ---- The checks --------------------------------------------------------------------------------
 
+-- Returns the checks of the essential services, or else of the optional ones.
+local function make_service_checks(list, find_active, has_address, are_optional)
+    local services, prefix = list_services(list, are_optional), are_optional and findings.OPTIONAL or ""
+    local checks = {}
+    if tables.list_field(services, "unit")[1] and #group.nodes > 1 and not remote.on_windows() then
+        table.insert(checks, require("outsiders").make_use_check(prefix .. "same-services", list, services))
+    end
+    local database = tables.find(services, function(r) return r.unit and DATABASES[r.unit:match "^%l*"] end)
+        or tables.find(services, function(r) return r.unit and STORES[r.unit:match "^[^.]*"] end)
+    if database and not param.on_gain then -- That command may promote a replica.
+        table.insert(checks, check { name = prefix .. "no-replica",
+            title = "the database accepts writes after a move",
+            timeout = 60, run = function(node) return check_replica(database, node) end })
+    end
+    local has_cold_port = tables.find(services, function(r) return r.port and not r.is_required end)
+    if has_cold_port and not remote.on_windows() then -- The firewall of Windows hides a closed port.
+        table.insert(checks, check { name = prefix .. "firewall",
+            title = "no firewall blocks the service's ports",
+            timeout = 120, run = function(node) return check_firewall(list, find_active(), node, are_optional) end })
+    end
+    if services[1] and group.floating then
+        local function run()
+            local active = find_active()
+            if not has_address(active) then
+                return "skipped", "the service does not have the address yet"
+            end
+            return check_address(services, active)
+        end
+        table.insert(checks, check { name = prefix .. "floating-answers",
+            title = "the floating address answers", on = "group", timeout = 120, run = run })
+    end
+    if services[1] then
+        local function run(node)
+            return check_certificates(list, services, node, group.floating and has_address(node))
+        end
+        table.insert(checks, check { name = prefix .. "service-certificate",
+            title = "the service's certificate is valid", timeout = 240, run = run })
+    end
+    return checks
+end
+
 --- Returns the checks that apply to the group.
 ---@param list ResourceList
 ---@param find_active fun(): Node  may wait
 ---@param has_address fun(node: Node): boolean?  whether the floating addresses are up there; may wait
 ---@return Check[]
 function service_checks.make(list, find_active, has_address)
-    local services = list_services(list)
     local checks = {}
     findings.list_accepted() -- A mistake in the setting is an error when the policy is loaded.
     if list_moving(list)[1] and #group.nodes > 1 and not remote.on_windows() then
@@ -478,36 +547,16 @@ function service_checks.make(list, find_active, has_address)
         table.insert(checks, require("entrances").make_check(list, find_active,
             function(script, ...) return make_command(script, list_moving(list), ...) end))
     end
-    local database = tables.find(services, function(r) return r.unit and DATABASES[r.unit:match "^%l*"] end)
-        or tables.find(services, function(r) return r.unit and STORES[r.unit:match "^[^.]*"] end)
-    if database and not param.on_gain then -- That command may promote a replica.
-        table.insert(checks, check { name = "no-replica", title = "the database accepts writes after a move",
-            timeout = 60, run = function(node) return check_replica(database, node) end })
+    if group.share and list_services(list)[1] and #group.nodes > 1 and not remote.on_windows() then
+        table.insert(checks, require("outsiders").make_share_check(list))
     end
-    local has_cold_port = tables.find(services, function(r) return r.port and not r.is_required end)
-    if has_cold_port and not remote.on_windows() then -- The firewall of Windows hides a closed port.
-        table.insert(checks, check { name = "firewall", title = "no firewall blocks the service's ports",
-            timeout = 120, run = function(node) return check_firewall(list, find_active(), node) end })
+    if list_services(list, true)[1] and #group.nodes > 1 and not remote.on_windows() then
+        table.insert(checks, check { name = findings.OPTIONAL .. "data", on = "group", timeout = 240,
+            title = "the data of optional resources moves with them",
+            run = function() return check_optional_data(list, find_active()) end })
     end
-    if services[1] and group.floating then
-        local function run()
-            local active = find_active()
-            if not has_address(active) then
-                return "skipped", "the service does not have the address yet"
-            end
-            return check_address(services, active)
-        end
-        table.insert(checks, check { name = "floating-answers", title = "the floating address answers", on = "group",
-            timeout = 120, run = run })
-    end
-    if services[1] then
-        local function run(node)
-            return check_certificates(list, services, node, group.floating and has_address(node))
-        end
-        table.insert(checks, check { name = "service-certificate", title = "the service's certificate is valid",
-            timeout = 240, run = run })
-    end
-    return checks
+    return tables.join(checks, make_service_checks(list, find_active, has_address, false),
+        make_service_checks(list, find_active, has_address, true))
 end
 
 return service_checks

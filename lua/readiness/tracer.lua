@@ -27,15 +27,56 @@ local PLACES_MAX  = 100 -- that one call of list_moved examines
 ---@field has_containers? boolean  the work also starts or restarts containers, which are then traced too
 ---@field harmless_reads string  see harmless_paths.match_reads
 
+-- Returns the names of the optional resources by their units.
+---@param subject TraceSubject
+---@return table<string, string>
+local function list_optional(subject)
+    local names = {}
+    for _, r in ipairs(subject.list) do
+        if r.optional and r.unit then
+            names[r.unit:find "%.%l+$" and r.unit or r.unit .. ".service"] = r.name
+        end
+    end
+    return names
+end
+
+-- Returns the last argument of the scripts, or nothing for a group without optional units.
+---@param subject TraceSubject
+---@return string ...
+local function format_optional(subject)
+    local units = tables.list_keys(list_optional(subject))
+    return table.unpack(units[1] and { table.concat(units, " ") } or {})
+end
+
+---@param subject TraceSubject
 ---@param result Result  that of summarize.pl
 ---@return Trace
-local function parse_trace(result)
-    local seen = { read = {}, write = {}, user = {}, host = {}, lost = {} }
-    for kind, subject in result.out:gmatch "(%l+) ([^\n]+)\n" do
-        table.insert(seen[kind] or {}, subject)
+local function parse_trace(subject, result)
+    local seen = { read = {}, write = {}, user = {}, host = {}, lost = {}, optional = {} }
+    for kind, text in result.out:gmatch "(%l+) ([^\n]+)\n" do
+        table.insert(seen[kind] or {}, text)
     end
-    local gap = result.truncated and "the tracer's result was cut off" or seen.lost[1]
-    return { reads = seen.read, writes = seen.write, users = seen.user, host_paths = seen.host, gap = gap }
+    local trace = { reads = {}, writes = {}, optional_reads = {}, optional_writes = {}, users = seen.user,
+        host_paths = seen.host, gap = result.truncated and "the tracer's result was cut off" or seen.lost[1] }
+    local names, optional_users = list_optional(subject), {}
+    for _, text in ipairs(seen.optional) do
+        local units, entry = text:match "^(%S+) (.*)"
+        optional_users[entry or ""] = units
+    end
+    for _, path in ipairs(seen.read) do
+        table.insert(optional_users["read " .. path] and trace.optional_reads or trace.reads, path)
+    end
+    for _, path in ipairs(seen.write) do
+        local units = optional_users["write " .. path]
+        for unit in (units or ""):gmatch "[^,]+" do
+            local name = names[unit] or unit
+            trace.optional_writes[name] = tables.join(trace.optional_writes[name] or {}, { path })
+        end
+        if not units then
+            table.insert(trace.writes, path)
+        end
+    end
+    return trace
 end
 
 ---@param subject TraceSubject
@@ -57,7 +98,7 @@ local function end_trace(subject, node, name)
     end
     local command = remote.shell(END, name, SUMMARIZE, format_storage(subject),
         table.concat(findings.list_accepted(), "\n"), table.concat(words, " "), subject.has_containers and "yes" or "",
-        harmless_paths.WRITES, CUT)
+        harmless_paths.WRITES, CUT, format_optional(subject))
     return node:exec { command = command, timeout = 90, output_max = 1 << 20, confidential = true }
 end
 
@@ -73,7 +114,7 @@ function tracer.observe(subject, node, work)
         command = remote.shell(START,
         table.concat(subject.units, " "), name, group.share or "",
         table.concat(tables.list_field(subject.list, "directory"), "\n"), subject.harmless_reads,
-        harmless_paths.WRITES) }
+        harmless_paths.WRITES, format_optional(subject)) }
     if not started.ok then
         return false, ("can't observe %s: %s"):format(node.name, remote.format_error(started))
     elseif not started.out:find "%S" then
@@ -99,7 +140,7 @@ function tracer.observe(subject, node, work)
     elseif not result.ok then
         return false, ("the tracer on %s has failed: %s"):format(node.name, remote.format_error(result))
     end
-    return parse_trace(result)
+    return parse_trace(subject, result)
 end
 
 --- Finds out which findings about data have been cured on a node: a place of `writes` is missing or leads to the share

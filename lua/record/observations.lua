@@ -10,11 +10,13 @@ local NAMES_BYTES_MAX = 256 << 10
 local GAP_BYTES_MAX   = 200
 
 -- The lists of a trace, in the order in which they get room.
-local TRACE_LISTS = { "users", "host_paths", "writes", "reads" }
+local TRACE_LISTS = { "users", "host_paths", "writes", "reads", "optional_reads" }
 
 ---@class Trace
 ---@field reads string[]   the files and directories that must be equal on all nodes
 ---@field writes string[]  the files that the service has written outside its share and disks
+---@field optional_reads? string[]  those that only optional resources have read; they are not in `reads`
+---@field optional_writes? table<string, string[]>  likewise, by resource. Saved as `optional_data`
 ---@field users string[]   the other units that have used the group's disks
 ---@field host_paths? string[]  the written paths on the share or disk that contain the server's name, up to that name
 ---@field gap? string|false  why these lists are incomplete
@@ -26,6 +28,7 @@ local TRACE_LISTS = { "users", "host_paths", "writes", "reads" }
 ---@field observed_units? string[]  the units of the last complete trace
 ---@field untraceable? string|false  why the active node could not be traced at all
 ---@field check_findings? table<string, string>  see data_findings.lua
+---@field optional_data? table<string, OptionalData>  see optional_data.lua
 ---@field failures? table<string, StandingFailure>  see standing.lua
 ---@field subjects? table<string, any>  likewise
 
@@ -66,7 +69,7 @@ function Store:set_trace(trace)
     for _, key in ipairs(TRACE_LISTS) do
         local names = {}
         fitting[key] = names
-        for _, name in ipairs(trace[key]) do
+        for _, name in ipairs(trace[key] or {}) do
             if #name <= room then
                 table.insert(names, name)
                 room = room - #name

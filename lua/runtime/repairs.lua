@@ -5,6 +5,7 @@ local default_health  = require "default_health"
 local futility        = require "futility"
 local holds           = require "holds"
 local remote          = require "remote"
+local replies         = require "replies"
 local resource        = require "resource"
 local resource_steps  = require "resource_steps"
 local service_repairs = require "service_repairs"
@@ -20,7 +21,8 @@ local LAST_RESORT = 60 -- seconds after a failover was due; by then it is not go
 local function explain_failed_probes(list, node, i)
     local failed = {}
     for _, name in ipairs(list.probes_of[i]) do
-        if node[name].last ~= "ok" and not node[name].ok and list:has_ever_passed(name) then
+        local may_be_cured = not replies.MEANINGS[node[name].reply].lasts
+        if may_be_cured and node[name].last ~= "ok" and not node[name].ok and list:has_ever_passed(name) then
             table.insert(failed, name)
         end
     end

@@ -33,6 +33,7 @@ local SERVICE_RESTART = 30 -- seconds for the restart of a required service, wit
 ---@field kind string
 ---@field role? string
 ---@field every? number
+---@field on? string
 ---@field host? string
 ---@field port? integer
 ---@field path? string
@@ -52,6 +53,9 @@ local SERVICE_RESTART = 30 -- seconds for the restart of a required service, wit
 ---@field optional_probes string[]     the names of the other resources' probes
 ---@field probes table<string, Probe>  all probes of the policy
 ---@field clients? string             the name of the probe that has the role "clients"
+---@field own string[]                the names of the service's own probes
+---@field required string[]           the names of the requirements' probes
+---@field resource_probes table<string, true>  the names that the resources' probes have, also removed ones
 ---@field shares string[]             the names of the required probes of a share
 ---@field resolver? string            likewise
 ---@field lookups? string             likewise

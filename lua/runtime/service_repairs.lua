@@ -49,7 +49,7 @@ end
 -- Describes a failing probe that a restart may cure. Otherwise returns nil, and the hold of that restart.
 local function explain_failed_probe(list, node, i)
     local name = find_failing_probe(list, i, node)
-    if not name then
+    if not name or replies.MEANINGS[node[name].reply].lasts then
         return nil
     end
     local obstacle, hold = futility.explain_service_restart(list, node, i, name)

@@ -24,7 +24,6 @@ local SMTP    = remote.LIMIT .. script_file "probe/smtp.sh"
 local WAIT = 2 -- seconds for a connection and its answer
 local KNOCK_WAIT = 0.25 -- seconds for a TCP handshake between two servers
 local REDIRECTS_MAX = 5
-local GREYLISTED = 450
 
 local MAIL_PORTS = { smtp = 25, pop3 = 110, imap = 143 }
 
@@ -392,9 +391,10 @@ function witness.send_mail(list, p, request, node, code, tries_loopback)
         local command = { "sh", "-c", SMTP, "sh", from == node and "127.0.0.1" or node.address, tostring(port),
             request.recipient, mail_address.format_host(from.address), known_ports.find_goodbye(request.greeting) }
         local result = from:exec { command = command, query = ("mail:%d:%s"):format(port, node.address) }
-        local answer = tonumber(result.out:match "^%d%d%d")
-        is_refused = is_refused or answer == code
-        is_accepted = is_accepted or result.ok or (answer == GREYLISTED and code ~= GREYLISTED)
+        local is_same = tonumber(result.out:match "^%d%d%d") == code
+        local is_greylisted = not is_same and result.out:find "^450" ~= nil
+        is_refused = is_refused or is_same
+        is_accepted = is_accepted or result.ok or is_greylisted
         return result
     end
     if remote.on_windows() or not (request.recipient and request.greeting) then

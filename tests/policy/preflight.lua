@@ -60,7 +60,7 @@ local function check_database(name, answer, accepted)
     local standby = host.node "server02"
     local resources = { { name = "db", unit = "postgresql.service", port = 5432 } }
     local function find_active() return active end
-    local checks = host.require("tables").join(host.require("comparison").make_checks(resources, find_active),
+    local checks = host.require("tables").join(host.require("comparison").make_checks(resources),
         host.require("service_checks").make({ judged = resources }, find_active, function() return true end))
     return find_check(host, checks, name).run(standby)
 end

@@ -107,14 +107,14 @@ end)
 
 -- Returns the verdict on a refusal by the active server01, which every other sender gets too.
 local function judge_refusal(reply, line, acceptor)
-    local host = minihost.new { answer = function() return { code = 1, out = line } end }
-    local nodes = { server01 = host.node("server01", { owns_group = true }), server02 = host.node "server02" }
+    local host = minihost.new {}
     local refusals, p = host.require "refusals", { kind = "smtp", recipient = "ann@example.org" }
     if acceptor then
         refusals.track_reply(p, { name = acceptor, owns_group = true }, "ok")
     end
-    local verdict = refusals.judge({}, p, { recipient = p.recipient, greeting = "220" }, nodes.server01,
-        { reply = reply, code = tonumber(line:sub(1, 3)), line = line })
+    local refusal = { reply = reply, code = tonumber(line:sub(1, 3)), line = line }
+    local verdict = refusals.judge(p, host.node("server01", { owns_group = true }), refusal,
+        function() return false end)
     return verdict == false and "failure" or "warning"
 end
 

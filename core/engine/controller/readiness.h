@@ -19,6 +19,9 @@
 #define READINESS_DRILL_FINDINGS "drill-findings"
 #define READINESS_OBSERVED       "observed"
 
+/* Begins the name of a check that concerns only optional resources. Its failure holds no move. */
+#define READINESS_OPTIONAL "optional-"
+
 /* The name of the check of lua/readiness/entrances.lua. */
 #define READINESS_LINKS "same-links"
 

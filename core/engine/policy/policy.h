@@ -400,7 +400,7 @@ struct policy_refusal {
     bool is_accepted_elsewhere;
 };
 
-/* Starts the task of lua/runtime/refusals.lua, like policy_start_task. FAIL: the probe has failed;
+/* Starts the task of lua/record/refusals.lua, like policy_start_task. FAIL: the probe has failed;
  * OK: only the controller's mail is refused; UNKNOWN: the reply stands as a warning. */
 struct policy_task *policy_judge_refusal(
     struct policy *policy, int probe, int node, int64_t deadline_ms,

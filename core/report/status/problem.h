@@ -28,6 +28,9 @@ void problem_insert(json_t *problems, json_t *problem);
 /* Returns true for a periodic check whose failure would not keep a standby from taking over. */
 bool problem_is_advisory(const json_t *check);
 
+/* Returns true for one of those: it concerns only optional resources. */
+bool problem_is_about_optional(const json_t *check);
+
 /* Returns true for a readiness check of the service's data that has run without a result. */
 bool problem_is_blind_to_data(const json_t *check);
 

@@ -342,11 +342,18 @@ static void find_colocation(const json_t *group, json_t *problems)
 
 /* ---- Periodic checks ---- */
 
+bool problem_is_about_optional(const json_t *check)
+{
+    const char *name = get_string(check, "name");
+
+    return strstr(name, READINESS_OPTIONAL) == name;
+}
+
 bool problem_is_advisory(const json_t *check)
 {
     return member_equals(check, "name", "certificates") || member_equals(check, "name", "clock") ||
            member_equals(check, "name", "drill") || member_equals(check, "name", "dependents") ||
-           member_equals(check, "name", "programs");
+           member_equals(check, "name", "programs") || problem_is_about_optional(check);
 }
 
 bool problem_has_passed(const json_t *check)
@@ -376,6 +383,11 @@ static void describe_check(const json_t *check, struct problem *problem)
     } else if (member_equals(check, "name", "programs")) {
         problem->code = "program-missing";
         APPEND(problem->cause, "A program is missing: %s.", detail);
+    } else if (problem_is_about_optional(check)) {
+        problem->code = "check-failed";
+        APPEND(
+            problem->cause, "An optional resource may not work after a move. Found%s%s: %s.", on,
+            problem->subject, detail);
     } else if (member_equals(check, "name", "certificates")) {
         problem->code = "certificate";
         APPEND(problem->cause, "A certificate needs attention: %s.", detail);

@@ -1,8 +1,8 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2016,SC2154  # for perl; follows linux/limit.sh and systemd/members.sh
 # Starts trace.pl, which is on stdin, as the transient unit $2 for the units $1. When it ends, systemd removes its
-# output. $3 to $6 are its variables SHARES, DISKS, HARMLESS_READS and HARMLESS_WRITES. Prints "tracing", or why this
-# server can't be traced at all. Fails after any other error.
+# output. $3 to $7 are its variables SHARES, DISKS, HARMLESS_READS, HARMLESS_WRITES and OPTIONAL. Prints "tracing", or
+# why this server can't be traced at all. Fails after any other error.
 if [ ! -d /run/systemd/system ]; then
     echo 'that needs systemd'
     exit 0
@@ -30,7 +30,7 @@ if error=$(systemd-run --quiet --collect --unit="$2" --description='Observe the 
     -p Type=forking -p RuntimeDirectory="$2" -p RuntimeDirectoryMode=0700 \
     --setenv=SCRIPT="$script" --setenv=LOG="/run/$2/log" --setenv=UNITS="$members" \
     --setenv=SHARES="$shares" --setenv=DISKS="$disks" --setenv=HARMLESS_READS="$5" --setenv=HARMLESS_WRITES="$6" \
-    --setenv=ENVIRONMENT_FILES="$environment_files" --setenv=LIMIT_FUNCTION="$LIMIT_FUNCTION" \
+    --setenv=ENVIRONMENT_FILES="$environment_files" --setenv=LIMIT_FUNCTION="$LIMIT_FUNCTION" --setenv=OPTIONAL="${7:-}" \
     perl -e 'eval $$ENV{SCRIPT}; die $$@' 2>&1); then
     echo tracing
     exit 0

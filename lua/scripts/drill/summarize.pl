@@ -2,6 +2,7 @@
 #
 #   read PATH     a file or listed directory; DIR/ stands for the files in DIR, and DIR/** for all below it
 #   write PATH    a local file that holds data; DIR/ stands for several in or below DIR
+#   optional UNIT,… read|write PATH   only those of the units in $OPTIONAL have used the files of that line
 #   host PATH     see host_paths.pl
 #   user UNIT     another unit that has used a disk of the group
 #   lost REASON   the result is incomplete
@@ -202,6 +203,29 @@ sub print_lines {
     print "$kind ", tr/\0-\37/?/r, "\n" for grep { !$is_printed{$_}++ && keys %is_printed <= $limit } @subjects;
 }
 
+# Prints the entries that only optional units have used. A file whose user is not known counts for the others.
+sub print_optional {
+    my ($kind, $entries, @files) = @_;
+    my (%service_of, %users, %entry_users);
+    my %is_optional = map { $_ => 1 } split ' ', $ENV{OPTIONAL} // '' or return;
+    for my $line (list($own->{service})) {
+        my ($unit) = my @members = split ' ', $line;
+        $service_of{$_}{$is_optional{$unit} ? $unit : ''} = 1 for @members;
+    }
+    for my $line (list($own->{by})) {
+        my ($member, $path) = split / /, $line, 2;
+        $users{$path}{$_} = 1 for list($service_of{$member});
+    }
+    my %is_entry = map { $_ => 1 } @$entries;
+    for my $path (@files) {
+        for my $entry (grep { $is_entry{$_} } $path, map { ("$_/", "$_/**") } list_ancestors($path)) {
+            $entry_users{$entry}{$_} = 1 for $users{$path} ? list($users{$path}) : '';
+        }
+    }
+    print_lines('optional', scalar @$entries,
+        map { join(',', list($entry_users{$_})) . " $kind $_" } grep { !$entry_users{$_}{''} } list(\%entry_users));
+}
+
 my ($began) = list($own->{end}) or push @gaps, 'the tracer has not finished in time';
 adopt_containers();
 unshift @gaps, list($own->{lost});
@@ -211,9 +235,14 @@ note_places(@data);
 for my $path (@data, grep { lstat } list($own->{scratch}), list($own->{output})) {
     $has_written_below{$_} = 1 for list_ancestors($path);
 }
-my %reads = map { get_read_entry($_) => 1 } list_reads($own);
-print_lines('read', $READS_MAX, shrink($READS_MAX, \&merge_reads, keys %reads));
-print_lines('write', $WRITES_MAX, summarize_writes(@data));
+my @read = list_reads($own);
+my %reads = map { get_read_entry($_) => 1 } @read;
+my @read_entries = shrink($READS_MAX, \&merge_reads, keys %reads);
+my @write_entries = summarize_writes(@data);
+print_lines('read', $READS_MAX, @read_entries);
+print_lines('write', $WRITES_MAX, @write_entries);
+print_optional('read', \@read_entries, @read);
+print_optional('write', \@write_entries, @data);
 print_lines('user', $OTHERS_MAX, list($own->{user}));
 check_unidentified();
 if ($began && $ENV{STORAGE}) {

@@ -10,6 +10,7 @@
 #   output PATH      the stdout or stderr of a process that runs in the end
 #   linked INODE DIR a written file that has lost its name in DIR, but has another
 #   stored PATH      a written file on the share or a disk, whose path contains the host's name
+#   by UNIT PATH     the unit that has read or written that file; only if $OPTIONAL is set
 #   user UNIT        another unit that has opened a file on a disk of the group
 #   started UNIT     a new process of the unit has opened a file
 #   runtime NAME     the units have run Docker or Podman
@@ -66,7 +67,7 @@ sub format_line {
 
 sub report {
     my ($kind, $subject, $source) = @_;
-    if ($line_count{$source} >= $LINES_MAX && $kind =~ /^(read|write|layer|kept|scratch|stored|linked)$/) {
+    if ($line_count{$source} >= $LINES_MAX && $kind =~ /^(read|write|layer|kept|scratch|stored|linked|by)$/) {
         ($kind, $subject) = ('lost', 'the service has used too many files to record them all');
     }
     my $line = format_line($kind, $subject, $source);
@@ -74,6 +75,12 @@ sub report {
     $line_count{$source}++;
     $unidentified{$subject} = 1 if $source eq '?';
     print LOG $line or die "$ENV{LOG}: $!\n";
+}
+
+sub report_use {
+    my ($kind, $path, $process) = @_;
+    report($kind, $path, $process->{source});
+    report('by', "$process->{member} $path") if $ENV{OPTIONAL} && $process->{member};
 }
 
 # ---- Mounts. The root directory is "" here, so that paths can be joined.
@@ -312,7 +319,7 @@ sub check_written {
     return 1 if is_harmless_write($path, $view, $is_in_root, $process);
     my $kind = $entry->{in_layer} ? 'layer' : 'write';
     $kind = 'scratch' if !$size || is_pid_file($file, $path);
-    report($kind, $path, $source);
+    report_use($kind, $path, $process);
     return 1;
 }
 
@@ -347,7 +354,7 @@ sub record_write {
         syscall $init + 1, fileno $events, $ADD_FILE, $ACCESS, fileno $file, 0;
     }
     my $entry = { %{$held{$inode} // {}}, file => $file, process => $process, order => ++$held_count };
-    $entry->{view} = '' if $held{$inode} && $held{$inode}{process}{source} ne $process->{source};
+    $entry->{view} = '' if $held{$inode} && grep { $held{$inode}{process}{$_} ne $process->{$_} } qw(source member);
     $held{$inode} = $entry;
     check_written($entry) or delete $held{$inode};
     return if keys %held < $HELD_MAX;
@@ -369,7 +376,7 @@ sub record_read {
     my $stays = !$process->{container} && is_below($path, @disks) && !is_below($path, split /\n/, $ENV{DISKS});
     return if (is_below($path, @moving) && !$stays) || $path =~ $HARMLESS_READS || $path =~ $HARMLESS_WRITES;
     my $links = $links{get_inode(stat $file)} // [];
-    report('read', $_, $process->{source}) for $path, grep { $_ !~ $HARMLESS_READS } @$links;
+    report_use('read', $_, $process) for $path, grep { $_ !~ $HARMLESS_READS } @$links;
 }
 
 # A temporary file holds data if it outlasts a restart, and the new process reads it. A log is only appended to.
@@ -377,7 +384,7 @@ sub record_kept {
     my ($file, $view, $process) = @_;
     return if $first_processes{$process->{pid}} || $view !~ $TEMPORARY || is_pid_file($file, $view);
     my ($path) = locate($file, $view, $process->{pid});
-    report('kept', $path, $process->{source}) if $path && !is_below($path, @moving);
+    report_use('kept', $path, $process) if $path && !is_below($path, @moving);
 }
 
 sub record_foreign {

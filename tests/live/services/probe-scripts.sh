@@ -64,10 +64,15 @@ start_unit backup.service / /run/disk/a
 start_unit shell.service/forged.service /run/disk /dev/null
 start_unit neighbour.service /run/disk2 /run/disk2/a
 start_unit ssh.service / /run/disk/a
+start_unit cron.service / /run/disk/a
+start_unit nightly.service / /run/disk/a
 start_unit baton-job.service / /run/disk/a
 start_unit shop.service / /run/disk/a
 script="list_processes() { echo $!; }; is_in() { echo \"\$2\" | grep -qwF \"\$1\"; }"$'\n'
-expect 'backup.service;shell.service;0' sh -c "$script$(cat linux/limit.sh linux/mounts.sh linux/disk_users.sh readiness/disk_users.sh)" sh shop /run/disk baton-
+# shellcheck disable=SC2016  # for sh
+script+='is_job() { [ "$1" = nightly.service ]; }'$'\n'
+expect 'backup.service;shell.service;0' sh -c "$(cat linux/{limit,mounts,disk_users,unit_links}.sh)
+$script$(cat readiness/disk_users.sh)" sh shop /run/disk baton-
 
 # ---- The files below a bare mount point. Baton's own are no data ----
 

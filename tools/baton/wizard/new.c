@@ -219,7 +219,7 @@ int new_report_checks(struct wizard *wizard, const json_t *checks)
         "announced",    "source-address", "clock",       "same-software",    "same-postfix",
         "same-dovecot", "same-users",     "soft-bounce", "same-settings",    "dependents",
         "programs",     "same-files",     "local-data",  "floating-answers", "service-certificate",
-        "firewall",     "disk-users",     NULL};
+        "firewall",     "disk-users",     "share-users", "same-services",    NULL};
     const json_t *check;
     int failed = 0;
     size_t i;
@@ -230,8 +230,8 @@ int new_report_checks(struct wizard *wizard, const json_t *checks)
         const char *name = json_text_at(check, "name"), *node = json_text_at(check, "node");
         const char *outcome = json_text_at(check, "outcome");
         bool stays_up = wizard->shape == NEW_PROXY && strcmp(name, "no-replica") == 0;
-        bool warns =
-            stays_up || is_name_listed(name, warnings) || new_is_due_later(wizard, name, node);
+        bool warns = stays_up || is_name_listed(name, warnings) ||
+                     problem_is_about_optional(check) || new_is_due_later(wizard, name, node);
 
         if (strcmp(outcome, "ok") == 0 || is_name_listed(name, later) ||
             (wizard->needs_setup && is_name_listed(name, by_set_up)) ||
@@ -407,6 +407,8 @@ static void print_findings(struct wizard *wizard, const json_t *group)
         if ((has_failed && !problem_is_advisory(check)) || problem_is_blind_to_data(check)) {
             print_finding(wizard, "warning", check);
             wizard->is_ready = false;
+        } else if (has_failed && problem_is_about_optional(check)) {
+            print_finding(wizard, "warning", check);
         }
     }
 }

@@ -448,9 +448,10 @@ static const char *find_failed_check(const struct controller *c, char *text, siz
     for (int i = 0; checks != NULL && i < readiness_count(checks); i++) {
         const struct readiness_item *item = readiness_get_item(checks, i);
         bool is_judged_anew = strcmp(item->name, READINESS_DRILL_FINDINGS) == 0;
+        bool is_optional = strstr(item->name, READINESS_OPTIONAL) == item->name;
 
         if (item->asked && item->outcome == GROUP_FAIL && !readiness_is_builtin(item) &&
-            !is_judged_anew) {
+            !is_judged_anew && !is_optional) {
             snprintf(
                 text, size,
                 "not ready for a move: %s%s%s (check %s). See `baton preflight %s`; `baton "

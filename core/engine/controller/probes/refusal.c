@@ -5,7 +5,7 @@
  *     unavailable   failure                 warning
  *     deferred      warning                 pass
  *
- * lua/runtime/refusals.lua then decides whether a mail server's refusal is a failure. */
+ * lua/record/refusals.lua then decides whether a mail server's refusal is a failure. */
 #include "base/text.h"
 #include "engine/controller/internal.h"
 
@@ -36,7 +36,13 @@ bool refusal_end(
         text_copy(text, GROUP_TEXT_MAX, slot->refusal);
         return true;
     }
-    seen->reply = is_limit ? GROUP_REPLY_DEFERRED : GROUP_REPLY_REFUSED;
+    if (is_limit) {
+        seen->reply = GROUP_REPLY_DEFERRED;
+    } else if (slot->refusal_reply == GROUP_REPLY_NO_MAILBOX) {
+        seen->reply = GROUP_REPLY_NO_MAILBOX;
+    } else {
+        seen->reply = GROUP_REPLY_REFUSED;
+    }
     snprintf(
         text, GROUP_TEXT_MAX, "takes no mail%s: %s", is_limit ? " from the controller" : "",
         slot->refusal + strcspn(slot->refusal, "\""));

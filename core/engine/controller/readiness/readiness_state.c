@@ -132,7 +132,7 @@ static bool fails_on_owner(const struct controller *c, const char *name)
 static bool is_finding(const struct controller *c, const struct readiness_item *item)
 {
     return item->node != GROUP_NOBODY && item->outcome == GROUP_FAIL &&
-           !fails_on_owner(c, item->name);
+           strstr(item->name, READINESS_OPTIONAL) != item->name && !fails_on_owner(c, item->name);
 }
 
 enum group_answer controller_is_observed(const struct controller *controller)

@@ -500,7 +500,7 @@ struct start { /* arguments and result of create_root_task */
     struct policy_task *task;
 };
 
-/* Pushes a Refusal of lua/runtime/refusals.lua, or nil. [-0, +1] MAY_THROW */
+/* Pushes a Refusal of lua/record/refusals.lua, or nil. [-0, +1] MAY_THROW */
 static void push_refusal(lua_State *L, const struct policy_refusal *refusal)
 {
     if (refusal == nullptr) {

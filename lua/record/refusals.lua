@@ -1,15 +1,14 @@
---- Judges a mail server that works, but refuses the recipient of an SMTP probe. For the periodic probes and for a start.
+--- Judges a mail server that works, but refuses the recipient of an SMTP probe. Periodic probes and starts use it.
 ---
 ---     the refusal                                          is a failure
 ---     concerns all mail, as with a dead milter             if another sender gets it too
 ---     has come with a move: the old node took the mail     unless another sender's mail is accepted
 ---     comes while another node takes the mail              likewise, and not for an unknown mailbox
 ---
---- Any other is a warning: the mailbox or its domain was deleted or never existed, or a limit applies to the controller.
+--- Any other is a warning: the mailbox or its domain is gone or never existed, or a limit applies to the controller.
 
 local standing = require "standing"
 local tables   = require "tables"
-local witness  = require "witness"
 
 local refusals = {}
 
@@ -90,13 +89,12 @@ local function is_ordinary(refusal)
 end
 
 --- Judges a refusal. Waits.
----@param list ResourceList
 ---@param p Probe
----@param request table  the probe's request
 ---@param node Node
 ---@param refusal Refusal
+---@param send_mail fun(tries_loopback: boolean): boolean?  from other senders; see witness.send_mail
 ---@return boolean?  false: a failure; true: it applies only to the controller; nil: its reply stands as a warning
-function refusals.judge(list, p, request, node, refusal)
+function refusals.judge(p, node, refusal, send_mail)
     if is_ordinary(refusal) then
         return nil
     end
@@ -110,7 +108,7 @@ function refusals.judge(list, p, request, node, refusal)
         return nil
     end
     -- A server relays for its own programs, so their mail says nothing about an unknown domain.
-    local accepts = witness.send_mail(list, p, request, node, refusal.code, is_general or refusal.reply == "deferred")
+    local accepts = send_mail(is_general or refusal.reply == "deferred")
     if accepts == nil and is_own_fault then
         return false
     end
