@@ -17,6 +17,7 @@ local tracer         = require "tracer"
 local drill = {}
 
 local WATCH      = 5  -- seconds of observation before the restart, and again after it
+local RESTART_WAIT = 60 -- seconds for which a restart explains failed probes, even without a status
 local PORTS_WAIT = 10 -- seconds for the ports to answer after the move
 local ENDPOINTS_MAX = 64
 local WHY_BYTES_MAX = 200
@@ -99,7 +100,9 @@ local function restart_parts(self, node, seconds)
     for _, part in ipairs(self.parts) do
         if not (part.name:find "%.socket$" or part.name:find "%.timer$") then
             local command = part.restart or remote.as_root { "systemctl", "try-restart", "--", part.name }
+            list.drill_restart = { node = node, name = part.name, ends = math.min(ends, now() + RESTART_WAIT) }
             local result = node:exec { command = command, timeout = math.max(ends - now(), 1) }
+            list.drill_restart = nil
             list:invalidate_status(node)
             if not (result.ok or is_optional(list, part)) then
                 return false, ("the restart of %s has failed: %s"):format(part.name, remote.format_error(result))

@@ -94,7 +94,10 @@ local function judge_node(list, node_probes, node)
         end
     end
     local healthy, why = health.needs(spec)(node)
-    if failed and healthy ~= false then
+    local restart = list.drill_restart
+    if healthy == false and restart and restart.node == node and node.running == nil and now() < restart.ends then
+        return nil, "a drill restarts " .. restart.name
+    elseif failed and healthy ~= false then
         return false, list:explain_condition(node, failed)
     elseif failed and list:is_broken(node, failed) then
         return false, why .. "; " .. list:explain_condition(node, failed)

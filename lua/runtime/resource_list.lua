@@ -68,6 +68,7 @@ local SERVICE_RESTART = 30 -- seconds for the restart of a required service, wit
 ---@field services table<string, Resource>  the required services, by the names of their probes
 ---@field names table<string, true>    the names by which the configuration may refer to the resources
 ---@field other_ports table<integer, true>  the ports of requirements
+---@field drill_restart? { node: Node, name: string, ends: number }  what a drill is restarting now
 ---@field stays_off string?  why no node is to be switched on after a fence
 ---@field has_own_restart? boolean  the policy's own conditions decide on a restart
 ---@field asks_restart? boolean  they are a reason for it, and don't only restrict it

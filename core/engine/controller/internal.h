@@ -342,6 +342,7 @@ struct drill {
     uint32_t boot;                       /* boot ID of the fenced node before the first move */
     struct outage_probe outage_probe;
     struct policy_task *task;     /* the running step of drill_observe.c, or NULL */
+    bool had_optional_failure;    /* an optional resource had failed before the first move */
     char seen[GROUP_TEXT_MAX];    /* what the first of those steps has observed */
     char failure[GROUP_TEXT_MAX]; /* why one of them has failed, or "" */
 };

@@ -242,6 +242,40 @@ static void describe_obstacle(const struct group *g, int home, char *why, size_t
     }
 }
 
+/* Returns an optional resource that is down on the active node, or -1. */
+static int find_failed_optional(const struct group *g)
+{
+    for (int i = group_count_essential(&g->rules); i < g->rules.n_resources; i++) {
+        const struct group_resource *r = &g->node[g->owner].status.resource[i];
+
+        if (r->condition.value != CONDITION_WORKING && r->condition.value != CONDITION_PENDING) {
+            return i;
+        }
+    }
+    return -1;
+}
+
+/* An optional resource fails no move, but a drill is to show what a failover would lose. */
+static void judge_optional(struct controller *c)
+{
+    const struct group *g = c->group;
+    struct drill *d = &c->drill;
+    int failed = find_failed_optional(g);
+    char reason[GROUP_TEXT_MAX];
+
+    if (failed < 0 || d->had_optional_failure || d->failure[0] != '\0') {
+        return;
+    }
+
+    const char *why = g->node[g->owner].status.resource[failed].optional.why;
+
+    condition_format_reason(g, g->owner, failed, reason, sizeof reason);
+    snprintf(
+        d->failure, sizeof d->failure, "the optional resource %.50s did not work on %.40s: %.120s",
+        g->rules.resource[failed].name, g->node[g->owner].name, why[0] != '\0' ? why : reason);
+    text_repair_utf8(d->failure);
+}
+
 /* Starts the move back if the original node responds. Returns true if the move has begun. */
 static bool try_move_back(struct controller *c, char *why, size_t size)
 {
@@ -262,6 +296,7 @@ static bool try_move_back(struct controller *c, char *why, size_t size)
     case GROUP_YES:
         break;
     }
+    judge_optional(c);
     d->state.phase = CONTROLLER_DRILL_BACK;
     if (start_move(c, d->state.home, &error) == BATON_OK) {
         drill_observe_judge(c, false);
@@ -570,6 +605,7 @@ enum baton_err drill_begin(
     d->state.outage_ms[0] = d->state.outage_ms[1] = d->state.took_ms[0] = d->state.took_ms[1] = -1;
     world_cancel_pending(c->world, &c->drill.timer);
     d->seen[0] = d->failure[0] = '\0';
+    d->had_optional_failure = find_failed_optional(c->group) >= 0;
     d->earlier_outage_ms = controller_sum_outages(c);
     d->state.phase = CONTROLLER_DRILL_OBSERVING;
     drill_observe_start(c, POLICY_DRILL_OBSERVE);

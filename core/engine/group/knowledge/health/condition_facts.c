@@ -2,6 +2,11 @@
  * file writes a resource's history. */
 #include "engine/group/knowledge/internal.h"
 
+/* A start runs all probes of its resource. One that is seldom run is awaited only for this long. */
+constexpr int64_t FIRST_RUN_MS = 15'000;
+/* A busy server may miss status checks for this long without ending a wait for its resource. */
+constexpr int64_t MISSED_REPORTS_MS = 30'000;
+
 static bool is_required(const struct group *g, int resource)
 {
     return resource >= g->rules.n_resources;
@@ -117,7 +122,8 @@ int condition_find_awaited_probe(const struct group *g, int node, int resource)
 
         if (health != NULL) {
             bool fails = health->status == GROUP_FAIL || health->last == GROUP_FAIL;
-            bool is_due = !g->rules.probe[i].seldom && !has_run_since(health, start_ms);
+            bool is_soon = !g->rules.probe[i].seldom || g->now_ms < start_ms + FIRST_RUN_MS;
+            bool is_due = is_soon && !has_run_since(health, start_ms);
 
             if (fails || is_due) {
                 return i;
@@ -344,6 +350,18 @@ static bool may_return(const struct group *g, int node, int resource)
     return !status->resource[resource].history.taken_down && !status->shutting_down && !is_moving;
 }
 
+/* A restart loads its server, so that a status check may time out. The last report then still
+ * explains why the probes fail. */
+static bool is_wait_unbroken(const struct group *g, int node, int resource)
+{
+    const struct group_node_status *status = &g->node[node].status;
+    const struct group_resource *r = &status->resource[resource];
+    bool is_recent = g->now_ms < status->since_ms + MISSED_REPORTS_MS;
+
+    return !status->is_current && is_recent && condition_is_returning(r) &&
+           g->node[node].contact.silent == GROUP_NO && !progress_touches_node(g, node);
+}
+
 unsigned condition_gather_facts(const struct group *g, int node, int resource)
 {
     const struct group_resource *r = &g->node[node].status.resource[resource];
@@ -361,7 +379,7 @@ unsigned condition_gather_facts(const struct group *g, int node, int resource)
     bool is_started = r->history.start_ms != 0 || progress_is_starting(g, node, resource);
     unsigned facts = 0;
 
-    facts |= fact_if(CONDITION_IF_NO_REPORT, !is_known);
+    facts |= fact_if(CONDITION_IF_NO_REPORT, !is_known && !is_wait_unbroken(g, node, resource));
     facts |= fact_if(CONDITION_IF_NO_REPORT, condition_awaits_report(g, node, resource));
     facts |= fact_if(CONDITION_IF_ADDED, report->added);
     facts |= fact_if(CONDITION_IF_RUNNING, report->state == GROUP_RESOURCE_RUNNING);

@@ -12,14 +12,6 @@ static int64_t get_pause_ms(const struct group_optional *o)
     return group_backoff_ms(FIRST_PAUSE_MS, 2, o->tries, LONGEST_PAUSE_MS);
 }
 
-/* The alarm outlasts the next pause, so that a resource that keeps failing has only one. */
-static int64_t get_alarm_end_ms(const struct group_optional *o)
-{
-    int64_t ms = 2 * get_pause_ms(o);
-
-    return o->works_ms + (ms > GROUP_KEEP_MS ? ms : GROUP_KEEP_MS);
-}
-
 static bool is_service_working(const struct group *g)
 {
     return g->owner != GROUP_NOBODY && g->wanted == GROUP_WANT_RUNNING && !group_is_busy(g) &&
@@ -125,7 +117,7 @@ static void track_work(struct group *g, struct group_effects *fx, int resource)
     if (o->works_ms == 0) {
         o->works_ms = g->now_ms;
     }
-    if (o->why[0] != '\0' && g->now_ms >= get_alarm_end_ms(o)) {
+    if (o->why[0] != '\0' && g->now_ms >= o->works_ms + GROUP_KEEP_MS) {
         FORMAT_TEXT(text, "the optional resource %s works again", g->rules.resource[resource].name);
         effects_add_note(g, fx, g->owner, GROUP_NOTE_OPTIONAL_END, text);
         effects_add_notice(fx, GROUP_NOTICE_NOTED, g->owner, "%s", text);
@@ -196,7 +188,7 @@ int64_t optional_next_wakeup_ms(const struct group *g)
 
         at = earliest_future_ms(g, at, o->next_ms);
         if (o->why[0] != '\0' && o->works_ms != 0) {
-            at = earliest_future_ms(g, at, get_alarm_end_ms(o));
+            at = earliest_future_ms(g, at, o->works_ms + GROUP_KEEP_MS);
         }
     }
     return at;
