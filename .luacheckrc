@@ -54,6 +54,7 @@ local seen_by_scenarios = {
     "lose_events",
     "close_firewall", "lose_resolver", "lose_tables", "delete_mailbox",
     "rescue", "exhaust_ports", "refuse_mail", "greylist", "lose_backend", "restore_backend", "fail_check", "pass_check",
+    "need_service", "connect_once", "require_unit",
     "slow_start", "slow_stop", "queue_start", "survive_stop", "survive_kill",
     "postpone", "lose_store", "restore_store", "restore_store_late",
     "replace", "action_late", "action_twice",
