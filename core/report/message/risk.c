@@ -149,7 +149,11 @@ static enum warning_rank rank_problem(const json_t *status, const json_t *proble
 /* `baton new` asks about the findings of its observation, and may then accept them. */
 static bool is_being_settled(const struct controller_drill *drill, const struct warning *warning)
 {
-    return drill->only_observes && !drill->kept.done &&
+    /* A finding about an optional resource does not fail the observation. */
+    bool is_finding =
+        !drill->kept.done || strstr(warning->item, READINESS_OPTIONAL) == warning->item;
+
+    return drill->only_observes && is_finding &&
            warning->began_ms <= drill->kept.last_ms + TOPIC_STALE_MS &&
            get_age_ms(drill->kept.last_ms, warning->seen_ms) < SHOWN_MS;
 }
