@@ -22,7 +22,7 @@ const struct command commands[] = {
      "  baton add server03\n"
      "  baton add mail 10.9.0.3 --set address=10.9.1.3\n"
      "  baton add mail --fence ipmi\n"
-     "  baton add mail --unit rspamd\n"
+     "  baton add mail --unit nginx --optional nginx\n"
      "  baton add --notify ops@example.org --mail-server relay.example.org\n"},
     {"replace", "NODE [HOST]", 1, 2, command_replace,
      "replace a server by another, or accept a reinstalled one",

@@ -89,8 +89,9 @@ for server in "${LAB_NODES[@]}"; do
     lab_on "$server" systemctl start filter
 done
 check "a unit that is not installed is refused" refuses "server01 has no unit nosuch" add --unit nosuch
-check "a side service is added" lab_ask has_changed true add --unit filter --unit stopped
+check "a side service is added" lab_ask has_changed true add --unit filter --unit stopped --optional stopped
 check "... once" has_changed false add records --unit filter.service
+check "... and is not optional" refuses "--optional filter: the group has stopped.service" add --unit filter --optional filter
 for unit in filter stopped; do
     check "... $unit runs on the active server" lab_on server01 systemctl is-active $unit
     check "... alone" not lab_on server02 systemctl is-active $unit

@@ -80,6 +80,9 @@ static void describe_unit(
 
     add_value(values, "unit", site_element_attribute(unit, name_attribute));
     add_value(values, "port", port != NULL ? port : NEW_NONE);
+    if (text_equals(site_element_attribute(unit, "optional"), "true")) {
+        add_value(values, "optional", site_element_attribute(unit, name_attribute));
+    }
     add_value(values, "page", site_element_attribute(unit, "page"));
 }
 
@@ -356,6 +359,20 @@ static void compare_probes(struct comparison *c, const struct args *args)
     compare_option(c, "page", args->page);
 }
 
+static void compare_optional(struct comparison *c, const char *given)
+{
+    json_t *units = split_units(c->group, given), *unit;
+    size_t i;
+
+    json_array_foreach(units, i, unit)
+    {
+        if (!lists_unit(c->group, c->values, "optional", json_string_value(unit))) {
+            compare_option(c, "optional", json_string_value(unit));
+        }
+    }
+    json_decref(units);
+}
+
 static void compare_service(struct comparison *c, const struct args *args)
 {
     size_t n_named = compare_units(c, "unit", args->units);
@@ -365,6 +382,7 @@ static void compare_service(struct comparison *c, const struct args *args)
     } else if (n_named > 0 && get_value(c->values, "unit", n_named) != NULL) {
         add_difference(c, "with", NEW_NONE);
     }
+    compare_optional(c, args->optional);
     if (!new_has_policy(c->group, NEW_NLB_POLICY)) { /* That policy has its own probes. */
         compare_probes(c, args);
     }
@@ -386,6 +404,7 @@ void new_find_missing_units(
     }
     if (missing[0] == '\0') {
         compare_probes(&c, wizard->args);
+        compare_optional(&c, wizard->args->optional);
     }
     *differences = c.differences;
     json_decref(units);

@@ -185,7 +185,9 @@ static bool prompt_port(struct wizard *wizard, struct new_unit *unit)
     if (unit->is_port_chosen || strcmp(wizard->args->ports, NEW_NONE) == 0) {
         return true;
     }
+    new_show_progress(wizard, "try the ports of %s", unit->name);
     port = propose_port(wizard, unit, kind);
+    new_end_progress(wizard);
     if (port == 0) {
         kind = "loopback";
         port = propose_port(wizard, unit, kind);

@@ -94,7 +94,9 @@ json_t *new_list_parameters(struct wizard *wizard)
     struct context trial;
 
     if (new_open_trial(wizard, "", NULL, &trial)) {
+        new_show_progress(wizard, "ask %s for its parameters", agent);
         run_agent(&trial, agent, "action=metadata\n", &reply);
+        new_end_progress(wizard);
         if (reply.code == NOT_FOUND) {
             baton_set_error(
                 &wizard->error, BATON_REFUSED,

@@ -121,12 +121,19 @@ bool new_check_ports(struct wizard *wizard, const struct new_server *server)
     for (struct new_unit *unit = wizard->units; unit < wizard->units + wizard->n_units; unit++) {
         bool must_answer =
             unit->port != 0 && unit->listen == NULL && unit->on[server - wizard->server].runs;
+        bool answers;
         int cause;
 
-        if (!must_answer || new_can_connect(server->address, unit->port, CONNECT_S)) {
+        if (!must_answer) {
             continue;
         }
+        new_show_progress(wizard, "%s: connect to port %d", server->host, unit->port);
+        answers = new_can_connect(server->address, unit->port, CONNECT_S);
         cause = errno;
+        new_end_progress(wizard);
+        if (answers) {
+            continue;
+        }
         /* The server may not have reported the listener, as for a container's published port. */
         if (server->has_address && !new_is_in_mail_policy(wizard, unit) &&
             new_can_connect(wizard->floating, unit->port, CONNECT_S)) {
