@@ -142,8 +142,8 @@ check "... server01 serves alone" serves server01 server02
 start_afresh
 on_both allow_root_login prohibit-password && lab_serve_on server02
 as_alice=("Which servers" "$one,$two" "[root]" alice "$key2" y "Password of alice" wrong "Password of alice" "$password"
-    "[share]" "" "[none]" "" "[redis-server.service]" "" "table right" no
-    "[share]" "" "[none]" "" "[redis-server.service]" "" "other units" "" "[6379]" "" "table right" "" "[$LAB_FLOATING]" ""
+    "[redis-server.service]" "" "table right" no
+    "[share]" "" "[$LAB_SHARE]" none "[redis-server.service]" "" "other units" "" "[6379]" "" "table right" "" "[$LAB_FLOATING]" ""
     "power fence" "" "[redis-server]" "" "Send messages" "" "take over redis-server.service on server02? [")
 state >"$LAB_DIR/before"
 check "declining the takeover aborts" talk 1 "${as_alice[@]}" n
