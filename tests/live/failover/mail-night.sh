@@ -343,7 +343,7 @@ guard_site() {
     lab_parallel "${LAB_NODES[*]}" site_prepare_faults || lab_broken "can't prepare the faults"
     site_make_pair
     lab_start_client
-    require "baton new" lab_ask tutorial_answer_wizard
+    require "baton new" lab_ask tutorial_answer_wizard --share $LAB_SHARE # The wizard takes no tmpfs for a share.
 }
 
 make_share || lab_broken "can't make the share"
