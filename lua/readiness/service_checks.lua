@@ -299,7 +299,8 @@ local RESTART_ADVICE = 'let %s listen on all addresses and open the firewall, or
 -- Returns true for a resource that serves only the group's other services, on the loopback. Waits.
 local function is_backend(services, active, r)
     local sockets = r.listen == "local" and (#services > 1 or r.optional) and list_sockets(active, { r })
-    return sockets and not tables.find(sockets, function(socket) return socket.port == r.port end)
+    local function is_probed(socket) return socket.protocol == "tcp" and socket.port == r.port end
+    return sockets and not tables.find(sockets, is_probed)
 end
 
 local function check_address(services, active)

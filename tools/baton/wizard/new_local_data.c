@@ -3,6 +3,7 @@
  */
 #include "new.h"
 
+#include "base/names.h"
 #include "base/text.h"
 #include "baton/cli/xml_edit.h"
 
@@ -42,19 +43,37 @@ static bool parse_place(const char *text, char place[NEW_WORD_SIZE])
            (end[0] == '\0' || end[1] == ' ');
 }
 
-/* batond names one place at a time. */
-static bool find_place(const json_t *group, char place[NEW_WORD_SIZE])
+/* Finds a place that has not been asked about. A check names one place at a time. */
+static bool find_place(const struct wizard *wizard, const json_t *group, char place[NEW_WORD_SIZE])
 {
     const json_t *check;
     size_t i;
 
     json_array_foreach(get_checks(group), i, check)
     {
-        if (parse_place(json_text_at(check, "detail"), place)) {
+        if (parse_place(json_text_at(check, "detail"), place) &&
+            json_object_get(wizard->printed, place) == nullptr) {
             return true;
         }
     }
     return parse_place(json_text_at(json_object_get(group, "data"), "finding"), place);
+}
+
+/* The check optional-data does not say whether the file is open, so that is assumed. */
+static bool has_open_file(const json_t *group, const char *place)
+{
+    static const char *const names[] = {"local-data", "optional-data", nullptr};
+    const json_t *check;
+    size_t i;
+
+    json_array_foreach(get_checks(group), i, check)
+    {
+        if (is_name_listed(json_text_at(check, "name"), names) &&
+            strstr(json_text_at(check, "detail"), place) != nullptr) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool has_unit(const struct wizard *wizard, const char *prefix, int count)
@@ -69,7 +88,7 @@ static bool has_unit(const struct wizard *wizard, const char *prefix, int count)
 
 /* A store is no cache if it is the service itself, or if the service has no other data. One that
  * keeps a file open is meant to lose nothing. */
-static bool is_cache(const struct wizard *wizard, const char *place, bool has_open_file)
+static bool is_cache(const struct wizard *wizard, const char *place, bool is_open)
 {
     bool has_other_data = wizard->has_mail_policy;
 
@@ -80,7 +99,7 @@ static bool is_cache(const struct wizard *wizard, const char *place, bool has_op
         if (text_equals(place, cache->place)) {
             bool helps = has_other_data && !has_unit(wizard, cache->unit, wizard->n_named);
 
-            return !cache->may_be_database || (helps && !has_open_file);
+            return !cache->may_be_database || (helps && !is_open);
         }
     }
     return false;
@@ -234,15 +253,13 @@ static bool accept_place(struct wizard *wizard, const struct args *args, const c
 bool new_settle_local_data(
     struct wizard *wizard, const struct args *args, const json_t *group, bool *has_accepted)
 {
-    const json_t *open_files = json_find_item(get_checks(group), "name", "local-data");
     char place[NEW_WORD_SIZE];
 
     *has_accepted = false;
-    if (!find_place(group, place)) {
+    if (!find_place(wizard, group, place)) {
         return true;
     }
-    *has_accepted =
-        is_cache(wizard, place, strstr(json_text_at(open_files, "detail"), place) != nullptr);
+    *has_accepted = is_cache(wizard, place, has_open_file(group, place));
     return prompt_place(wizard, place, has_accepted) &&
            (!*has_accepted || accept_place(wizard, args, place));
 }

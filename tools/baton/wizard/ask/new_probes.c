@@ -331,7 +331,7 @@ static void print_unit_limits(const struct wizard *wizard, const struct new_unit
         fprintf(
             out, "  - an error on every page: %s only redirects; give its target to --page\n",
             unit->page);
-    } else if (unit->page[0] == '\0' && unit->speaks_http) {
+    } else if (unit->page[0] == '\0' && unit->speaks_http && unit->used_port == 0) {
         fprintf(out, "  - an error such as 503 on every page of %s; use --page\n", unit->name);
     }
 }
