@@ -105,6 +105,8 @@ void readiness_state_handle_record(struct controller *c, const struct group_reco
     bool is_planned = record->move_kind == (int)GROUP_MOVE_FAILBACK ||
                       record->move_kind == (int)GROUP_MOVE_MANUAL;
     bool is_grant_or_resume = record->kind == GROUP_REC_GRANT || record->kind == GROUP_REC_RESUME;
+    bool has_returned = record->kind == GROUP_REC_TRANSITION && record->from == (int)FSM_DEGRADED &&
+                        record->to == (int)FSM_STANDBY;
 
     if (has_moved && is_planned) {
         count_drill(c);
@@ -114,6 +116,9 @@ void readiness_state_handle_record(struct controller *c, const struct group_reco
     }
     if (has_moved ? has_results(c) : c->ready.reported && is_grant_or_resume) {
         repeat_checks(c);
+    }
+    if (has_returned && c->ready.reported) { /* Its last results are from before its fault. */
+        readiness_state_hurry(c);
     }
 }
 
