@@ -1,6 +1,7 @@
 --- Builds the report of a node: what one status check has found. The engine's condition table judges it.
 
 local node_events    = require "node_events"
+local optional_bars  = require "optional_bars"
 local remote         = require "remote"
 local resource       = require "resource"
 local resource_ports = require "resource_ports"
@@ -179,14 +180,14 @@ local function mark_added(list, node, report)
     end
 end
 
--- An optional resource starts only on the node that has its local data.
-local function mark_left_data(list, node, report)
-    local left = list:get_start_record().observations.seen.optional_data or {}
+---@param list ResourceList
+---@param node Node
+---@param report NodeStatus
+local function mark_barred(list, node, report)
     for i = list.essential + 1, #list do
-        local data = left[list[i].name]
-        if data and data.node ~= node.name and report[i].state == "stopped" then
-            report[i] = tables.fill({ unready = true, detail = ("its data is on %s: %s"):format(data.node, data.text) },
-                report[i])
+        local bar = optional_bars.explain(list, list[i], node)
+        if bar and report[i].state == "stopped" then
+            report[i] = tables.fill({ unready = true, detail = bar }, report[i])
         end
     end
 end
@@ -280,8 +281,7 @@ local function is_repeatable(list, node, report)
     local has_changing_field = report.age or #report.unproven_probes > 0 or next(list.added[node])
     local record = list:get_start_record()
     local awaits_proof = not record.new:is_empty() or record.status_proof:has_open_start(node)
-    local has_left_data = next(record.observations.seen.optional_data or {}) ~= nil
-    return report.shows_watcher and not has_changing_field and not awaits_proof and not has_left_data
+    return report.shows_watcher and not has_changing_field and not awaits_proof and not optional_bars.has_any(list, node)
 end
 
 -- An instance outside its unit counts as seen, because the check of its port shows when it ends.
@@ -326,7 +326,7 @@ local function build_report(list, node, statuses, old, periodic, began)
     track_starts(list, node, statuses)
     find_new_addresses(list, node, report)
     mark_added(list, node, report)
-    mark_left_data(list, node, report)
+    mark_barred(list, node, report)
     count_running(list, report)
     report.detail = describe(list, report)
     report.age = find_cache_age(list, statuses)
@@ -350,7 +350,8 @@ function node_report.fetch(list, node, periodic)
     local statuses, why = run_checker(list, node, old, periodic, began)
     local last = kept[node]
     local has_other_data = record.unseen_tokens:get(node.name) ~= nil
-    if last and last.statuses == statuses and last.report.has_other_data == has_other_data then
+    local is_unchanged = last and last.statuses == statuses and last.report.has_other_data == has_other_data
+    if is_unchanged and not optional_bars.has_any(list, node) then
         last.report.began = began
         return last.report
     end

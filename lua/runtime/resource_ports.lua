@@ -1,7 +1,8 @@
 --- Adds to a node's report what listens on the ports of its stopped resources.
 
-local listeners = require "listeners"
-local tables    = require "tables"
+local listeners     = require "listeners"
+local optional_bars = require "optional_bars"
+local tables        = require "tables"
 
 local resource_ports = {}
 
@@ -89,7 +90,7 @@ end
 ---@param node Node
 ---@param statuses CheckResult  modified in place
 ---@param old? OldResources
----@return string? listener  a process on a resource's port that Baton can't account for
+---@return string? listener  a process on an essential resource's port that Baton can't account for
 function resource_ports.apply(list, node, statuses, old)
     local uses = list_uses(list, old)
     local is_explained = {}
@@ -103,12 +104,19 @@ function resource_ports.apply(list, node, statuses, old)
     for _, use in ipairs(uses) do
         local port = statuses.ports[use.port] or {}
         local has_listener = port.state == "running" or port.state == "stopping"
+        local listener
         if has_listener and not is_explained[use.port] and not use.is_shared then
-            unexplained = apply_listener(list, node, statuses, use) or unexplained
+            listener = apply_listener(list, node, statuses, use)
         elseif port.state == "unknown" and statuses[use.slot].state == "stopped" then
             -- Without the list of listeners, the service may run outside its unit unnoticed.
             statuses[use.slot] = { state = "unknown", unready = true, outside = list:is_outside(node, use.slot),
                 detail = ("can't list the listeners on port %d: %s"):format(use.port, port.detail) }
+        end
+        local r = list[use.slot]
+        if r.optional and r.port == use.port then
+            optional_bars.set_listener(r, node, listener)
+        else
+            unexplained = listener or unexplained
         end
     end
     return unexplained

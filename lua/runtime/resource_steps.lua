@@ -3,6 +3,7 @@
 local eviction        = require "eviction"
 local listeners       = require "listeners"
 local node_hooks      = require "node_hooks"
+local optional_bars   = require "optional_bars"
 local permit          = require "permit"
 local remote          = require "remote"
 local resource        = require "resource"
@@ -41,6 +42,10 @@ end
 function resource_steps.start(list, i, node, timeout)
     if not same_data.allows_start(list, node) then
         return false, "the node does not see the data of the last active node on its share"
+    end
+    local bar = optional_bars.explain(list, list[i], node)
+    if bar then
+        return false, bar
     end
     local record = list:get_start_record()
     local is_ready = start_probes.make_poller(list, i, node, service_repairs.restart_for_address)

@@ -81,12 +81,24 @@ static bool may_hang(const struct group *g, int resource)
     return !rules->is_probed || condition_has_failing_probe(g, g->operation.node, resource);
 }
 
+/* Returns true if the last report shows a resource that needs no stop and no start. */
+static bool is_running(const struct group *g, int resource)
+{
+    const struct group_resource *r = &g->node[g->operation.node].status.resource[resource];
+
+    return r->status.state == GROUP_RESOURCE_RUNNING &&
+           r->condition.reported != CONDITION_ROW_CRASHED;
+}
+
 struct restart_causes restart_find_causes(const struct group *g, int failed)
 {
     int node = g->operation.node, first = failed;
     int lowest = g->rules.resource[failed].optional ? group_count_essential(&g->rules) : 0;
+    /* The restart of an optional resource alone has not cured its probe. */
+    bool is_uncured = g->node[node].status.resource[failed].optional.tries > 1 &&
+                      condition_has_failing_probe(g, node, failed) && is_running(g, failed);
 
-    if (condition_awaits_backend(g, node, failed) && !group_awaits_cure(g, node)) {
+    if (is_uncured || (condition_awaits_backend(g, node, failed) && !group_awaits_cure(g, node))) {
         while (first > lowest && may_hang(g, first - 1)) {
             first--;
         }
@@ -111,15 +123,6 @@ struct restart_causes restart_find_for_repair(const struct group *g)
         return find_whole_service(g);
     }
     return broken;
-}
-
-/* Returns true if the last report shows a resource that needs no stop and no start. */
-static bool is_running(const struct group *g, int resource)
-{
-    const struct group_resource *r = &g->node[g->operation.node].status.resource[resource];
-
-    return r->status.state == GROUP_RESOURCE_RUNNING &&
-           r->condition.reported != CONDITION_ROW_CRASHED;
 }
 
 static bool can_be_spared(const struct group *g, int resource)

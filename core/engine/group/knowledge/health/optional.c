@@ -18,14 +18,17 @@ static bool is_service_working(const struct group *g)
            serving_works(g, g->owner);
 }
 
-/* Returns true if the resource's page waits for a backend, and an earlier resource is down. */
+/* Returns true if the resource answers with errors or waits for a backend, while an earlier
+ * optional resource is down. */
 static bool awaits_earlier(const struct group *g, int resource)
 {
-    const struct group_resource *list = g->node[g->owner].status.resource;
+    const struct group_node *n = &g->node[g->owner];
+    int probe = condition_find_failed_probe(g, g->owner, resource);
+    bool has_errors = probe >= 0 && g->rules.reply[n->health.probe[probe].reply].is_error;
 
     for (int i = group_count_essential(&g->rules); i < resource; i++) {
-        if (list[i].condition.value != CONDITION_WORKING) {
-            return condition_awaits_backend(g, g->owner, resource);
+        if (n->status.resource[i].condition.value != CONDITION_WORKING) {
+            return has_errors || condition_awaits_backend(g, g->owner, resource);
         }
     }
     return false;
@@ -54,14 +57,25 @@ static bool fails_by_itself(const struct group *g, int resource)
 static bool has_failed(const struct group *g, int resource)
 {
     const struct condition_result *result = &g->node[g->owner].status.resource[resource].condition;
+    bool runs =
+        result->reported == CONDITION_ROW_PROBE || result->reported == CONDITION_ROW_STARTED;
 
     return result->value == CONDITION_FAILED && result->row->id != CONDITION_ROW_NO_REPORT &&
-           (result->reported != CONDITION_ROW_PROBE || fails_by_itself(g, resource));
+           (!runs || fails_by_itself(g, resource));
 }
 
 static bool is_unstartable(const struct group_resource *r)
 {
     return r->status.unready && r->status.state == GROUP_RESOURCE_STOPPED;
+}
+
+static bool is_due(const struct group *g, int resource)
+{
+    const struct group_resource *r = &g->node[g->owner].status.resource[resource];
+    bool is_unstarted = r->condition.value == CONDITION_SUSPECT && !r->optional.has_run;
+
+    return (is_unstarted || has_failed(g, resource)) && !is_unstartable(r) &&
+           g->now_ms >= r->optional.next_ms;
 }
 
 int optional_find_due(const struct group *g)
@@ -70,15 +84,30 @@ int optional_find_due(const struct group *g)
         return -1;
     }
     for (int i = group_count_essential(&g->rules); i < g->rules.n_resources; i++) {
-        const struct group_resource *r = &g->node[g->owner].status.resource[i];
-        bool is_unstarted = r->condition.value == CONDITION_SUSPECT && !r->optional.has_run;
-
-        if ((is_unstarted || has_failed(g, i)) && !is_unstartable(r) &&
-            g->now_ms >= r->optional.next_ms) {
+        if (is_due(g, i)) {
             return i;
         }
     }
     return -1;
+}
+
+/* Returns true if the running start waits for the probes of a resource that runs, and may need an
+ * earlier one whose next try is due. */
+static bool is_start_overtaken(const struct group *g)
+{
+    const struct group_operation *op = &g->operation;
+    const struct group_resource *list = g->node[op->node].status.resource;
+
+    if (op->node != g->owner || !progress_is_starting(g, op->node, op->optional) ||
+        list[op->optional].status.state != GROUP_RESOURCE_RUNNING) {
+        return false;
+    }
+    for (int i = group_count_essential(&g->rules); i < op->optional; i++) {
+        if (list[i].optional.why[0] != '\0' && is_due(g, i)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void optional_count_try(struct group *g, int resource)
@@ -175,7 +204,10 @@ void optional_update(struct group *g, struct group_effects *fx)
 
 bool group_is_starting_optional(const struct group *group)
 {
-    return progress_has_operation(group, DECISION_START_OPTIONAL) || optional_find_due(group) >= 0;
+    if (progress_has_operation(group, DECISION_START_OPTIONAL)) {
+        return !is_start_overtaken(group);
+    }
+    return optional_find_due(group) >= 0;
 }
 
 int64_t optional_next_wakeup_ms(const struct group *g)
