@@ -22,7 +22,7 @@ local CHECK      = remote.LIMIT .. script_file "probe/check.sh"
 local MYSQL      = remote.LIMIT .. script_file "probe/mysql.sh"
 local POSTGRESQL = remote.LIMIT .. script_file "probe/postgresql.sh"
 local LISTENER   = remote.LIMIT .. script_file "linux/sockets.sh" .. "\n" .. script_file "probe/listener.sh" .. "\n"
-    .. script_file "probe/connect.sh"
+    .. script_file "probe/handshake.sh" .. "\n" .. script_file "probe/connect.sh"
 
 -- Returns the request of a port's first probe, or nil. Windows would answer a TLS handshake in the kernel.
 local function get_request(known)

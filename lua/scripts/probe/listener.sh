@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Follows linux/sockets.sh, and precedes connect.sh. Replaces its address $1 with that of the listener on the port $2.
+# Follows linux/sockets.sh, and precedes handshake.sh. Replaces its address $1 with that of the listener on the port $2.
 # A stopped service has none. Exits with 127, for no result, if the listeners can't be read.
 listeners=$(list_sockets tcp state listening "sport = :$2") || exit 127
 address=${listeners%%"
