@@ -8,8 +8,8 @@
 #                        other machines can't reach), udp, or unix. PLACE is a port, or a path without an ADDRESS.
 #   list_links UNIT…     prints "uses UNIT OTHER PLACE EVIDENCE" for the listeners of other units that a UNIT uses.
 #                        EVIDENCE is "connected", or else the file that names the listener. OTHER is no infrastructure.
-#                        Prints "wants UNIT PATH" for a named socket *.sock that is missing, and "unread UNIT" if the
-#                        configuration was not read completely.
+#                        Prints "wants UNIT PLACE" for a named port or socket *.sock without such a listener, and
+#                        "unread UNIT" if the configuration was not read completely.
 #   list_data_users      prints "writes|reads UNIT DIRECTORY" for the units that have a file open, or work, below the
 #                        directories on stdin. UNIT may also be a scope, a job or infrastructure.
 #   is_infrastructure UNIT, is_job UNIT
@@ -212,11 +212,12 @@ function report(other, place, evidence) {
     if (other != unit && place != 53 && !is_reported[other]++) print "uses", unit, other, place, evidence
 }
 function is_local(host) { return host ~ /^(localhost|127\.[0-9]+\.[0-9]+\.[0-9]+|::1)$/ || host in is_own }
-function use_port(host, port, evidence, i) {
+function use_port(host, port, evidence, i, is_found) {
     for (i = 1; i <= n_ports; i++) {
         is_reached = bound[i] ~ /^(\*|0\.0\.0\.0|::)$/ || bound[i] == host || host !~ /^[0-9.]+$/
-        if (ports[i] == port && is_reached) report(port_unit[i], port, evidence)
+        if (ports[i] == port && is_reached) { report(port_unit[i], port, evidence); is_found = 1 }
     }
+    if (!is_found && evidence != "connected") print "wants", unit, port, evidence
 }
 function use_path(path, evidence, socket, is_found) {
     sub(/^\/var\/run\//, "/run/", path)
@@ -301,6 +302,8 @@ resolve_links() {
     while read -r verb user rest; do
         if [ "$verb" != wants ]; then
             printf '%s\n' "$verb $user${rest:+ $rest}"
+        elif [ "${rest#*.sock }" = "$rest" ]; then
+            printf '%s\n' "wants $user ${rest%% *}"
         elif target=$(run_limited 2 readlink -e -- "/${rest%% *}" </dev/null); then
             printf '%s\n' "$listeners" | awk -v target="$target" -v user="$user" -v evidence="${rest#* }" '
                 $3 == target && $2 != user { print "uses", user, $2, target, evidence }'

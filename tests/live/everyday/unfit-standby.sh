@@ -55,4 +55,4 @@ check "... where its host keys must be equal" has_said 'ssh_host_'
 on_both 'mkdir /etc/front; echo server=127.0.0.1#5432 >/etc/front/front.conf'
 printf '[Service]\nExecStart=sleep 600\n' | write_both /etc/systemd/system/front.service
 LAB_GROUP=front LAB_FLOATING=$LAB_CLIENTS_NET.101
-check "a port in dnsmasq's notation leads to its unit" plans 'which the configuration of front.service names' --unit front
+check "a port in dnsmasq's notation leads to its unit" plans 'main.service is left as it is: it runs on all servers, and replicates' --unit front

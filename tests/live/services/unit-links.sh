@@ -37,8 +37,8 @@ prefix_units() { awk -F / "FILENAME != \"-\" { split(\$0, word, \" \"); unit[wor
 # judge PLACES UNIT DESCRIPTION
 judge() {
     local found
-    found=$(sh -c "$scripts"$'\n'"$stand_ins"$'\n''list_links "$0"' "$2" | awk '{ print $1 == "uses" ? $4 : $1 }' |
-        LC_ALL=C sort -u | xargs)
+    found=$(sh -c "$scripts"$'\n'"$stand_ins"$'\n''list_links "$0"' "$2" |
+        awk '$3 !~ /^[0-9]+$/ { print $1 == "uses" ? $4 : $1 }' | LC_ALL=C sort -u | xargs)
     if [ "$found" = "$1" ]; then
         passed=$((passed + 1))
     else
@@ -115,6 +115,7 @@ expect 6379 index.php "\$cache->connect('127.0.0.1', 6379);"
 expect 11211 lib/cache.php "\$cache->addServer('localhost', 11211);"
 expect '5432 6379' .env $'DB_CONNECTION=pgsql\nDB_HOST=127.0.0.1\nREDIS_HOST=127.0.0.1'
 expect 12345 settings.yml $'store:\n  host: localhost\n  port: 12345'
+expect 12345 app.conf 'server=127.0.0.1#12345'
 expect 12345 app.conf 'upstream 192.0.2.1:12345;'
 expect /run/php/php8.4-fpm.sock app.conf 'fastcgi_pass unix:/var/run/php/php8.4-fpm.sock;'
 ln -s php8.4-fpm.sock /run/php/php-fpm.sock

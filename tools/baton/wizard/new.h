@@ -555,6 +555,8 @@ bool new_control_service(struct wizard *wizard, struct new_server *server, const
 
 /* ---- inspect/new_copies.c ---- */
 
+/* Returns true if a server shows that the unit copies its data between its instances. */
+bool new_is_replicated(struct wizard *wizard, const char *unit);
 /* Fails if a unit that would be stopped on the standbys replicates itself. The shape is final. */
 bool new_check_replication(struct wizard *wizard);
 /* Fails unless all servers see what one writes to the device. `may_mount` requires that no other

@@ -31,9 +31,8 @@ static void list_peers(const struct wizard *wizard, const struct new_server *ser
     }
 }
 
-static bool check_server(struct wizard *wizard, struct new_server *server)
+static bool inspect_replication(struct wizard *wizard, struct new_server *server, const char *units)
 {
-    const char *found;
     char *peers;
     size_t len;
     FILE *out = open_memstream(&peers, &len);
@@ -42,9 +41,28 @@ static bool check_server(struct wizard *wizard, struct new_server *server)
     list_peers(wizard, server, out);
     fclose(out);
     ok = new_inspect_server(
-        wizard, server, "look for replication", "print_replication", wizard->unit, peers);
+        wizard, server, "look for replication", "print_replication", units, peers);
     free(peers);
-    found = new_get_property(server, "replicates", 0);
+    return ok;
+}
+
+bool new_is_replicated(struct wizard *wizard, const char *unit)
+{
+    for (struct new_server *server = wizard->server; server < wizard->server + wizard->n_servers;
+         server++) {
+        if (inspect_replication(wizard, server, unit) &&
+            new_get_property(server, "replicates", 0) != nullptr) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool check_server(struct wizard *wizard, struct new_server *server)
+{
+    bool ok = inspect_replication(wizard, server, wizard->unit);
+    const char *found = new_get_property(server, "replicates", 0);
+
     if (found == NULL) {
         return ok;
     }

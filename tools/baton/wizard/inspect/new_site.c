@@ -102,7 +102,7 @@ static bool may_join(struct search *search, const char *unit)
     if (wizard->shape == NEW_PROXY) { /* Its units are started on all servers. */
         return is_everywhere || exclude_unit(search, unit, "it does not run on all servers");
     }
-    if (is_everywhere && has_fact(wizard, unit, "replica")) {
+    if (is_everywhere && new_is_replicated(search->wizard, unit)) {
         return exclude_unit(search, unit, "it runs on all servers, and replicates itself");
     }
     if (is_everywhere && has_fact(wizard, unit, "relays") && !writes_storage(wizard, unit) &&
@@ -113,8 +113,10 @@ static bool may_join(struct search *search, const char *unit)
 }
 
 /* Sets `is_confirmed` if each server shows that its administrator meant it to run the unit.
- * Otherwise a compromised server could have any unit started on the others. */
-static bool is_installed(struct wizard *wizard, const char *unit, bool *is_confirmed)
+ * Otherwise a compromised server could have any unit started on the others. `use` is "USER PLACE",
+ * or NULL. */
+static bool is_installed(
+    struct wizard *wizard, const char *unit, const char *use, bool *is_confirmed)
 {
     *is_confirmed = true;
     for (struct new_server *server = wizard->server; server < wizard->server + wizard->n_servers;
@@ -123,8 +125,12 @@ static bool is_installed(struct wizard *wizard, const char *unit, bool *is_confi
             *is_confirmed = true; /* Adding it fails with a better message. */
             return false;
         }
-        *is_confirmed &=
-            server->runs || server->enabled || new_has_property(server, "set-up", "yes");
+
+        bool is_awaited = use != nullptr && new_has_property(server, "wants", use) &&
+                          new_has_property(server, "set-up", "local");
+
+        *is_confirmed &= is_awaited || server->runs || server->enabled ||
+                         new_has_property(server, "set-up", "yes");
     }
     return true;
 }
@@ -132,7 +138,7 @@ static bool is_installed(struct wizard *wizard, const char *unit, bool *is_confi
 /* ---- The search ---- */
 
 static void add_unit(
-    struct search *search, const char *unit, const char *reason, bool is_optional, bool is_needed);
+    struct search *search, const char *unit, const char *reason, bool is_optional, const char *use);
 
 /* Adds the units that this one uses, or that work beside it. */
 static void follow_links(struct search *search, const char *unit, bool is_optional)
@@ -150,28 +156,30 @@ static void follow_links(struct search *search, const char *unit, bool is_option
     }
     json_object_foreach(uses, fact, unused)
     {
-        char place[NEW_WORD_SIZE];
+        char place[NEW_WORD_SIZE], use[2 * NEW_WORD_SIZE];
 
         split_word(split_word(fact, other), place);
         snprintf(reason, sizeof reason, "%.200s uses it at %s", unit, place);
-        add_unit(search, other, reason, is_optional, !is_optional);
+        snprintf(use, sizeof use, "%s %s", unit, place);
+        add_unit(search, other, reason, is_optional, use);
     }
     json_object_foreach(beside, fact, unused)
     {
         const char *how = split_word(fact, other);
 
-        add_unit(search, other, how, is_optional, false);
+        add_unit(search, other, how, is_optional, nullptr);
     }
     json_decref(beside);
     json_decref(uses);
 }
 
-/* A unit that `is_needed` is added even if a server lacks it, which then is an error. */
+/* `use` is as for is_installed. What a required unit uses is added even if a server lacks it, which
+ * then is an error. */
 static void add_unit(
-    struct search *search, const char *unit, const char *reason, bool is_optional, bool is_needed)
+    struct search *search, const char *unit, const char *reason, bool is_optional, const char *use)
 {
     json_t *entry = json_object_get(search->found, unit);
-    bool is_confirmed;
+    bool is_needed = use != nullptr && !is_optional, is_confirmed;
 
     if (entry != nullptr && (is_optional || !json_bool_at(entry, "optional"))) {
         return;
@@ -179,7 +187,7 @@ static void add_unit(
     if (new_interrupted || !may_join(search, unit)) {
         return;
     }
-    if (!is_installed(search->wizard, unit, &is_confirmed) && !is_needed) {
+    if (!is_installed(search->wizard, unit, use, &is_confirmed) && !is_needed) {
         exclude_unit(search, unit, "not all servers have it");
         return;
     }
@@ -286,7 +294,7 @@ static void add_clients(struct search *search)
             if (json_object_get(search->found, unit) == nullptr && is_part_of_site(search, unit) &&
                 uses_service(search, unit, visited, used)) {
                 snprintf(reason, sizeof reason, "uses %s", used);
-                add_unit(search, unit, reason, has_entrance(search), false);
+                add_unit(search, unit, reason, has_entrance(search), nullptr);
             }
             json_decref(visited);
         }
@@ -332,7 +340,7 @@ static void add_storage_users(struct search *search)
                 search, unit,
                 wizard->shape == NEW_DISK ? "has files open on the disk"
                                           : "has files open on the share",
-                false, false);
+                false, nullptr);
         }
     }
     json_decref(users);

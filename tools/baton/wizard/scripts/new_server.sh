@@ -285,6 +285,8 @@ print_unit_state() {
     fi
     if ! is_infrastructure "$main_unit" && is_set_up "$main_unit"; then
         echo 'set-up yes'
+    elif [ -f "/etc/systemd/system/$main_unit" ] && [ ! -h "/etc/systemd/system/$main_unit" ]; then
+        echo 'set-up local'
     fi
     parents=$(systemctl show --value -p PartOf -- "$1")
     printf 'relative %s\n' $seen $parents

@@ -95,8 +95,10 @@ print_links() {
         case $verb in
         uses | unread) printf '%s\n' "$verb $user${rest:+ $rest}" ;;
         wants)
-            unit=$(basename -s .sock -- "$rest").service
-            if ! is_infrastructure "$unit" && systemctl cat -- "$unit" >/dev/null 2>&1; then
+            printf '%s\n' "wants $user $rest"
+            unit=${rest##*/}
+            unit=${unit%.sock}.service
+            if [ "${rest##*.}" = sock ] && ! is_infrastructure "$unit" && systemctl cat -- "$unit" >/dev/null 2>&1; then
                 printf '%s\n' "uses $user $(systemctl show --value -p Id -- "$unit") $rest its-configuration"
             fi
             ;;
@@ -118,9 +120,6 @@ print_site_facts() {
     facts=$(
         for unit in $services; do
             printf '%s\n' "running $unit" "account $unit $(systemctl show --value -p User -- "$unit")" | grep -v ' $'
-            if find_replication_setting "$unit" >/dev/null; then
-                printf '%s\n' "replica $unit"
-            fi
         done
         # shellcheck disable=SC2046  # a list
         print_links $(printf '%s\n' $services $members | sort -u) || exit

@@ -404,7 +404,6 @@ TEST_EACH(a_companion_starts_first_unless_all_servers_order_it_later, COUNT(orde
     "uses web.service db.service 3306 x\naccount web.service shop\n"
 #define WATCHER "running watch.service\nserves watch.service 9104\n"
 #define RELAY   "running mta.service\nrelays mta.service\n"
-#define REPLICA "running db.service\nreplica db.service\n"
 
 /* `units` is the start order, with "?" after an optional unit. */
 static const struct {
@@ -425,7 +424,6 @@ static const struct {
     {"web.service", WEB_SITE "running ftp.service\nopens ftp.service writes", "", "ftp db web"},
     {"web.service", WEB_SITE WATCHER "opens watch.service reads", WATCHER, "db web"},
     {"web.service", WEB_SITE RELAY "uses web.service mta.service 25 x", RELAY, "db web"},
-    {"web.service", WEB_SITE REPLICA, REPLICA, "web"},
 };
 
 TEST_EACH(the_site_is_found_by_what_its_units_do, COUNT(sites))
@@ -456,6 +454,15 @@ TEST_EACH(a_proxy_requires_only_what_runs_on_all_servers, 2)
     ck_assert_int_eq(wizard.n_units, 1 + _i);
 }
 
+TEST(a_used_unit_that_replicates_itself_keeps_running_on_all_servers)
+{
+    reports = (struct report[REPORTS_MAX]){
+        {BOTH, "print_site_facts", nullptr, WEB_SITE},
+        {TWO, "print_replication", "db.service", "replicates db.service it is connected"}};
+    ck_assert(choose_units());
+    ck_assert_str_eq(wizard.unit, "web.service");
+}
+
 TEST(a_used_unit_must_be_installed_on_all_servers)
 {
     reports = (struct report[REPORTS_MAX]){
@@ -463,6 +470,15 @@ TEST(a_used_unit_must_be_installed_on_all_servers)
         {TWO, "print_unit_state", "db.service", "Id db.service\nLoadState not-found"}};
     ck_assert(!choose_units());
     ck_assert_msg(strstr(wizard.error.text, "two has no unit db.service"), "%s", wizard.error.text);
+}
+
+TEST_EACH(a_standby_confirms_a_local_unit_by_naming_its_port, 2)
+{
+    reports = (struct report[REPORTS_MAX]){
+        {ONE, "print_site_facts", nullptr, WEB_SITE},
+        {TWO, "print_site_facts", nullptr, _i == 0 ? "" : "wants web.service 3306"},
+        {TWO, "print_unit_state", "db.service", LOADED("db.service") "set-up local"}};
+    ck_assert_int_eq(choose_units(), _i);
 }
 
 TEST(the_options_overrule_the_proposals)
