@@ -161,7 +161,10 @@ TEST(serving_owner_is_touched_only_for_a_move_a_repair_or_an_order)
             continue;
         }
         row = decision_find_row(facts); /* asserts that a row matches */
-        if ((facts & DECISION_RUNS) != 0 && row->server == DECISION_OWNER &&
+        if (row->operation == DECISION_START_OPTIONAL) {
+            ck_assert_uint_eq(facts & (RIVALS | DECISION_HELD | DECISION_RUNS), DECISION_RUNS);
+        } else if (
+            (facts & DECISION_RUNS) != 0 && row->server == DECISION_OWNER &&
             decision_begins_operation(row) && (facts & DECISION_ORDERED) == 0 &&
             ((facts & (DECISION_AWAY | DECISION_REPAIRABLE)) == 0 ||
              (facts & DECISION_HELD) != 0)) {

@@ -409,11 +409,10 @@ TEST(restarts_from_before_the_first_status_do_not_count)
 
 /* ---- Repair ---- */
 
-#define UP     GROUP_RESOURCE_RUNNING
-#define DOWN   GROUP_RESOURCE_STOPPED
-#define FAILED GROUP_RESOURCE_FAILED
-#define RESTART_ALL                                                                                \
-    "status 1, stop web 1, stop address 1, stop db 1, start db 1, start address 1, start web 1"
+#define UP          GROUP_RESOURCE_RUNNING
+#define DOWN        GROUP_RESOURCE_STOPPED
+#define FAILED      GROUP_RESOURCE_FAILED
+#define RESTART_ALL "status 1, stop web 1, stop db 1, start db 1, start web 1"
 
 static const struct {
     enum group_resource_state state[3];
@@ -424,12 +423,10 @@ static const struct {
     {{FAILED, UP, UP}, RESTART_ALL},
     {{DOWN, UP, UP}, RESTART_ALL},
     {{UP, DOWN, FAILED}, "status 1, start address 1"},
-    {{UP, UP, UP},
-     "status 1, stop web 1, stop address 1, stop db 1, start db 1, start address 1, start web 1"},
+    {{UP, UP, UP}, RESTART_ALL},
 };
 
-TEST_EACH(
-    a_repair_goes_back_to_the_first_broken_resource_but_an_address_comes_first, COUNT(repairs))
+TEST_EACH(a_repair_restarts_later_resources_without_probes_but_no_address, COUNT(repairs))
 {
     for (int i = 0; i < 3; i++) {
         fixture_set_resource(&s, 0, i, repairs[_i].state[i]);
