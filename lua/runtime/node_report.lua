@@ -281,7 +281,8 @@ local function is_repeatable(list, node, report)
     local has_changing_field = report.age or #report.unproven_probes > 0 or next(list.added[node])
     local record = list:get_start_record()
     local awaits_proof = not record.new:is_empty() or record.status_proof:has_open_start(node)
-    return report.shows_watcher and not has_changing_field and not awaits_proof and not optional_bars.has_any(list, node)
+    local has_bar = optional_bars.has_any(list, node)
+    return report.shows_watcher and not has_changing_field and not awaits_proof and not has_bar
 end
 
 -- An instance outside its unit counts as seen, because the check of its port shows when it ends.

@@ -46,7 +46,7 @@ local function list_names(list, index, node)
             end
         end
     end
-    local has_spared_service = select(5, list.host.operation_on(node)) -- It may need a restart before clients are served.
+    local has_spared_service = select(5, list.host.operation_on(node)) -- Clients may need its restart.
     if index == list.essential and list.clients and not has_spared_service then
         table.insert(names, list.clients)
     end

@@ -2,7 +2,7 @@
 return scenario "the site starts in order after a power cut" {
     set { failback = false },
     at(60, crash "server01"),
-    expect.logged { "ip address add", "systemctl start mariadb", "systemctl start redis-server", "systemctl start rspamd",
+    expect.logged { "ip address add", "systemctl start mariadb", "systemctl start redis", "systemctl start rspamd",
         "systemctl start dovecot", "systemctl start postfix", "failover to server02 done", "systemctl start php-fpm",
         "systemctl start nginx" },
     expect.not_logged "the optional resource",
