@@ -122,11 +122,13 @@ read_settings() {
 }
 
 # Prints the files that may hold the settings of the applications in the directories on stdin. Many keep them beside
-# their public directory, and a small one may have them anywhere in its source.
+# their public directory, a packaged one under its name in /etc, and a small one anywhere in its source.
 list_application_files() {
-    sed -E 's,/+$,,; s,^(/.*/.*)/(public|public_html|web|webroot|htdocs|www)$,&\n\1,' | grep '^/.' | sort -u | head -n 20 |
+    sed -E 's,/+$,,; s,^(/.*/.*)/(public|public_html|web|webroot|htdocs|www)$,&\n\1,' |
+        sed -E 's,^/(usr/share|var/lib)/([^/]+).*,&\n/etc/\2,' | grep '^/.' | grep -vx /etc/default | sort -u | head -n 20 |
         while IFS= read -r application; do
-            run_limited 3 find -L "$application" -maxdepth 2 \( -name vendor -o -name node_modules -o -iname 'default?*.*' \) \
+            run_limited 3 find -L "$application" -maxdepth 2 \
+                \( -name vendor -o -name node_modules -o -name '*-available' -o -iname 'default?*.*' \) \
                 -prune -o -type f -size -100k -printf '%P\n' 2>/dev/null </dev/null | DIRECTORY=$application awk '
                 { path = ENVIRON["DIRECTORY"] "/" $0 }
                 tolower($0) ~ /conf|settings|\.(env|env\.local|ini)$|(^|\/)(db|database)\.|^index\.php$/ {

@@ -133,6 +133,10 @@ mkdir -p /srv/www/public /srv/www/config && echo 'localhost:6379' >/srv/www/conf
 echo 'server { root /srv/www/public; }' >/srv/app/app.conf && mv /srv/app/app.conf /srv/app/main
 judge 6379 shop.service "the application beside a web server's root"
 
+echo 'Alias /tool /usr/share/postfix/ui' >/srv/app/main && rm /etc/postfix/*
+printf '%s\n' "\$DB['TYPE'] = 'MYSQL';" "\$DB['SERVER'] = 'localhost';" "\$DB['PORT'] = '0';" >/etc/postfix/tool.conf.php
+judge 3306 shop.service "a packaged application, whose settings are in /etc"
+
 echo run >/srv/app/main
 python3 -S -c 'import os, signal, socket
 tcp = socket.create_connection(("127.0.0.1", 12340))

@@ -34,12 +34,15 @@ static bool connect_servers(struct change *change)
     return true;
 }
 
-/* Sets `unit_follows` if systemd starts a new unit after one of the group's. */
+/* Sets `unit_follows` if systemd starts a new unit after one of the group's, or if the new units
+ * use the group's, or are optional, and none of the group's uses them. */
 static bool find_order(struct change *change)
 {
     struct wizard *wizard = &change->wizard;
     const struct config_group *group = change->group[0];
+    struct new_server *active = wizard->owner != nullptr ? wizard->owner : wizard->server;
     char all[4 * sizeof wizard->unit];
+    bool is_client = false, is_used = false;
 
     text_copy(all, sizeof all, wizard->unit);
     for (int i = 0; i < group->n_resources; i++) {
@@ -48,7 +51,8 @@ static bool find_order(struct change *change)
         }
     }
     if (!new_inspect_server(
-            wizard, wizard->server, "find the start order", "print_service_facts", all, "")) {
+            wizard, wizard->server, "find the start order", "print_service_facts", all, "") ||
+        !new_inspect_server(wizard, active, "find the start order", "print_site_facts", all, "")) {
         return false;
     }
     for (int i = 0; i < group->n_resources; i++) {
@@ -57,8 +61,12 @@ static bool find_order(struct change *change)
         for (int k = 0; name != NULL && k < wizard->n_units; k++) {
             change->unit_follows |=
                 new_rate_fact(wizard, wizard->units[k].name, "after", name) != NEW_UNREPORTED;
+            is_client |=
+                wizard->units[k].is_optional || new_uses_unit(wizard, wizard->units[k].name, name);
+            is_used |= new_uses_unit(wizard, name, wizard->units[k].name);
         }
     }
+    change->unit_follows |= is_client && !is_used;
     return true;
 }
 

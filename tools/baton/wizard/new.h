@@ -328,6 +328,8 @@ bool new_is_in_mail_policy(const struct wizard *wizard, const struct new_unit *u
 /* Returns a new object with the units that belong to the service besides the named ones, or NULL.
  * Each has a "reason", and may be "optional". "confirmed" says that all servers have set it up. */
 json_t *new_find_site(struct wizard *wizard);
+/* Returns true if a server's print_site_facts says so. */
+bool new_uses_unit(const struct wizard *wizard, const char *user, const char *unit);
 /* Sets `uses`, `used_port` and `writes_storage` of the units. Follows new_find_site. */
 void new_link_units(struct wizard *wizard);
 /* Sets `share` to the only directory that all servers mount and an unguarded service uses, or to

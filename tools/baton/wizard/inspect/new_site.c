@@ -61,6 +61,11 @@ static bool serves_protocol(const struct wizard *wizard, const char *unit, const
     return serves;
 }
 
+static bool serves_web(const struct wizard *wizard, const char *unit)
+{
+    return serves_protocol(wizard, unit, "http") || serves_protocol(wizard, unit, "https");
+}
+
 /* ---- The units that stay outside ---- */
 
 static bool exclude_unit(struct search *search, const char *unit, const char *why)
@@ -255,7 +260,7 @@ static bool is_part_of_site(const struct search *search, const char *unit)
         return true;
     }
     if (runs_everywhere(wizard, unit)) {
-        return serves_protocol(wizard, unit, "http") || serves_protocol(wizard, unit, "https");
+        return serves_web(wizard, unit);
     }
     return has_fact(wizard, unit, "serves");
 }
@@ -299,6 +304,39 @@ static void add_clients(struct search *search)
             json_decref(visited);
         }
     } while (json_object_size(search->found) > count);
+    json_decref(running);
+}
+
+static bool runs_only_with_service(const struct wizard *wizard, const char *unit)
+{
+    for (int i = 0; i < wizard->n_servers; i++) {
+        if (new_has_property(&wizard->server[i], "running", unit) && !wizard->units->on[i].runs) {
+            return false;
+        }
+    }
+    return !runs_everywhere(wizard, unit);
+}
+
+/* The short connections of a web application may leave no trace. A web server that is stopped on
+ * the standbys was probably stopped with the service. That is a guess, so a person must see the
+ * table. */
+static void add_web_servers(struct search *search)
+{
+    const struct wizard *wizard = search->wizard;
+    json_t *running, *unused;
+    const char *unit;
+
+    if (wizard->args->yes || !new_can_prompt(wizard)) {
+        return;
+    }
+    running = new_list_facts(wizard, nullptr, "running", NEW_REPORTED);
+    json_object_foreach(running, unit, unused)
+    {
+        if (json_object_get(search->found, unit) == nullptr && serves_web(wizard, unit) &&
+            runs_only_with_service(wizard, unit)) {
+            add_unit(search, unit, "runs only where the service runs", true, nullptr);
+        }
+    }
     json_decref(running);
 }
 
@@ -384,6 +422,7 @@ json_t *new_find_site(struct wizard *wizard)
         add_clients(&search);
         add_storage_users(&search);
         add_clients(&search);
+        add_web_servers(&search);
         report_other_clients(&search);
     }
     for (int i = 0; i < wizard->n_named; i++) {
@@ -416,6 +455,19 @@ static void link_unit(struct wizard *wizard, struct new_unit *unit)
     }
     json_decref(uses);
     unit->writes_storage = writes_storage(wizard, unit->name);
+}
+
+bool new_uses_unit(const struct wizard *wizard, const char *user, const char *unit)
+{
+    char both[2 * NEW_WORD_SIZE];
+
+    snprintf(both, sizeof both, "%s %s", user, unit);
+    for (int i = 0; i < wizard->n_servers; i++) {
+        if (new_find_property(&wizard->server[i], "uses", both, ' ') != nullptr) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void new_link_units(struct wizard *wizard)

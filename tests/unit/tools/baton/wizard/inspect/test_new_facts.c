@@ -6,10 +6,12 @@
 #include "baton/wizard/new.h"
 #include "fixtures/cli_fixture.h"
 
+#include <pty.h>
 #include <regex.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 /* What a server prints if `function` is called for `argument`, or for any if that is NULL. */
 struct report {
@@ -461,6 +463,26 @@ TEST(a_used_unit_that_replicates_itself_keeps_running_on_all_servers)
         {TWO, "print_replication", "db.service", "replicates db.service it is connected"}};
     ck_assert(choose_units());
     ck_assert_str_eq(wizard.unit, "web.service");
+}
+
+TEST_EACH(a_person_is_offered_a_web_server_that_runs_only_with_the_service, 2)
+{
+    static const char web[] = "running www.service\nserves www.service 80";
+    int keyboard, terminal;
+
+    reports = (struct report[REPORTS_MAX]){
+        {ONE, "print_unit_state", "web", "Id web.service\nLoadState loaded\nActiveState active"},
+        {ONE, "print_site_facts", nullptr, web},
+        {TWO, "print_site_facts", nullptr, _i == 0 ? web : ""}};
+    ck_assert_int_eq(openpty(&keyboard, &terminal, nullptr, nullptr, nullptr), 0);
+    dup2(terminal, STDIN_FILENO);
+    args = (struct args){};
+    wizard.takes_proposals = true;
+    ck_assert(choose_units());
+    ck_assert_int_eq(wizard.n_units, 1 + _i);
+    ck_assert_int_eq(wizard.units[1].is_optional, _i);
+    close(terminal);
+    close(keyboard);
 }
 
 TEST(a_used_unit_must_be_installed_on_all_servers)
