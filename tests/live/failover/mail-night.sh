@@ -61,7 +61,7 @@ esac
 
 make_share() {
     [ "$LAB_LEVEL" != kernel ] || return 0
-    mount -t tmpfs -o size=1G,mode=755 tmpfs "$LAB_DIR/share"
+    mount -t tmpfs -o size=1G,mode=755 nas "$LAB_DIR/share" # Baton tells file systems apart by this name.
 }
 
 mount_share() { # SERVER
