@@ -48,13 +48,11 @@ check "no message reports a failure" not grep -rEi 'Subject.*(fail|DOWN|at risk)
 # ---- PHP-FPM dies -------------------------------------------------------------------------------
 
 list_starts() { lab_on server01 systemctl show -P InvocationID mariadb redis-server rspamd dovecot postfix </dev/null; }
-shows_restart() { manual_type server03 $page history | grep php8.4-fpm; }
 
 starts=$(list_starts) killed=$EPOCHREALTIME
 check "PHP-FPM is killed" manual_type server01 $page kill
 check "... and the webmail returns" wait_for site_user webmail
 require "... and all is well" wait_for lab_all_well server01
-check "the history shows it" wait_for shows_restart
 check "no unit of the mail was restarted" still_prints "$starts" list_starts
 check "the address and the port have stayed" lab_untouched_since "$killed"
 
@@ -69,6 +67,8 @@ check "the power cut raises an alarm" messages_expect 'a failure on server01'
 require "server02 takes over by itself" wait_for lab_is_active server02
 check "the status reads as on the page" wait_for lab_headline_has "$(grep '^mail runs on server02' "$(manual_file $page)")"
 check "mail, submission, logins and webmail work" wait_for site_serves new
+check "the history lists the failure" manual_type server03 $page history
+check "... of server01" output_has server01
 check "the old mail is there" site_has_mail old-received
 check "each accepted mail arrives while server01 is off" promise wait_for site_has_delivered "$(count_accepted)"
 check "a second message ends the incident" messages_expect 'mail is up: server01 still needs repair'
