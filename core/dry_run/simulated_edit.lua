@@ -30,7 +30,8 @@ end
 function resource_list.new(resources, host)
     if added then
         local make = require("remote").on_windows() and require("windows").service or require("systemd").unit
-        table.insert(resources, make { added })
+        local _, first_optional = require("tables").find(resources, function(r) return r.optional end)
+        table.insert(resources, first_optional or #resources + 1, make { added })
     end
     local list = new(resources, host)
     for _, r in ipairs(list) do

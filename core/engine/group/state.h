@@ -94,6 +94,7 @@ struct group_status {
 
 /* The failures of an optional resource on the owner (optional.c). */
 struct group_optional {
+    bool follows;     /* it has no probe, and an earlier service was restarted under it */
     bool has_run;     /* it has worked, and neither Baton nor an upgrade has stopped it since */
     int tries;        /* starts since it has last worked for long */
     int64_t next_ms;  /* the end of the pause after the last try; 0: none is to be judged */
@@ -105,6 +106,8 @@ struct group_optional {
 struct group_resource {
     struct group_resource_status status;
     int64_t restart_ms[GROUP_CRASH_LOOP]; /* times of the last automatic restarts, oldest first */
+    int64_t
+        repaired_ms; /* when its failure last caused a restart by Baton (failures.c); 0: never */
     struct condition_result condition;
     struct condition_history history;
     struct group_optional optional;
@@ -355,6 +358,7 @@ enum group_restart : uint8_t {
     GROUP_RESTART_NO = 0,
     GROUP_RESTART_YES,
     GROUP_RESTART_SPARED, /* only if the recheck shows that it has not survived the others' */
+    GROUP_RESTART_LATER,  /* after that recheck, because a spared resource precedes it */
 };
 
 struct group_operation {

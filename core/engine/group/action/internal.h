@@ -64,7 +64,8 @@ struct restart_causes restart_find_for_repair(const struct group *g);
 /* Fill the operation's `restart`: for these causes, and for an operator's restart. */
 void restart_choose(struct group *g, struct restart_causes causes);
 void restart_choose_ordered(struct group *g);
-/* Returns the first spared resource that the recheck has found stopped or failing, or -1. */
+/* Returns the resource with which the restart goes on after the recheck, or -1: a spared one that
+ * is stopped or failing, or one that has waited for the spared ones. */
 int restart_find_follower(const struct group *g);
 
 /* step.c */

@@ -93,8 +93,8 @@ static void add_start_steps(struct group *g)
 
     add_stop_steps(g, false);
     for (int i = 0; i < group_count_essential(&g->rules); i++) {
-        bool is_missing = restart_get_state(g, i) != GROUP_RESOURCE_RUNNING &&
-                          op->restart[i] != GROUP_RESTART_SPARED;
+        bool is_missing =
+            restart_get_state(g, i) != GROUP_RESOURCE_RUNNING && op->restart[i] == GROUP_RESTART_NO;
 
         if (!runs || is_missing || op->restart[i] == GROUP_RESTART_YES) {
             add_start_step(g, i);

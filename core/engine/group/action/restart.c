@@ -1,7 +1,8 @@
 /* Chooses the resources that a start or repair on a running node stops first.
  *
  * The failed resource is restarted alone. A later one is restarted with it if it has no probe, or
- * follows a disk. The others are spared until the recheck has shown that they need a restart too.
+ * follows a disk. The others are spared until the recheck has shown that they need a restart too;
+ * what comes after them waits for that, so that the order holds.
  * Addresses and optional resources stay as they are. */
 #include "internal.h"
 
@@ -137,7 +138,7 @@ static bool can_be_spared(const struct group *g, int resource)
 void restart_choose(struct group *g, struct restart_causes causes)
 {
     struct group_operation *op = &g->operation;
-    bool follows_disk = false;
+    bool follows_disk = false, follows_spared = false;
 
     for (int i = 0; i < g->rules.n_resources; i++) {
         const struct group_resource_rules *rules = &g->rules.resource[i];
@@ -149,6 +150,9 @@ void restart_choose(struct group *g, struct restart_causes causes)
             op->restart[i] = GROUP_RESTART_NO;
         } else if (i > causes.last && !follows_disk && can_be_spared(g, i)) {
             op->restart[i] = GROUP_RESTART_SPARED;
+            follows_spared = true;
+        } else if (follows_spared && !rules->address) {
+            op->restart[i] = GROUP_RESTART_LATER;
         } else {
             op->restart[i] = GROUP_RESTART_YES;
             follows_disk |= rules->disk;
@@ -158,7 +162,8 @@ void restart_choose(struct group *g, struct restart_causes causes)
 
 void restart_choose_ordered(struct group *g)
 {
-    int first = g->restarts_addresses ? 0 : find_whole_service(g).first % g->rules.n_resources;
+    int essential = group_count_essential(&g->rules);
+    int first = g->restarts_addresses ? 0 : find_whole_service(g).first % essential;
 
     for (int i = first; i < g->rules.n_resources; i++) {
         g->operation.restart[i] = GROUP_RESTART_YES;
@@ -172,7 +177,8 @@ int restart_find_follower(const struct group *g)
     for (int i = 0; i < group_count_essential(&g->rules); i++) {
         bool works = is_running(g, i) && !condition_has_failing_probe(g, op->node, i);
 
-        if (op->restart[i] == GROUP_RESTART_SPARED && !works) {
+        if (op->restart[i] == GROUP_RESTART_LATER ||
+            (op->restart[i] == GROUP_RESTART_SPARED && !works)) {
             return i;
         }
         if (restart_get_state(g, i) == GROUP_RESOURCE_FAILED ||

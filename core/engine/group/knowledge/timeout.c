@@ -3,6 +3,7 @@
 
 #define OWN_TIMEOUT_MARGIN_MS 2000 /* lets systemd or Windows report their timeout first */
 #define FAILOVER_STOP_MS      60000
+#define OPTIONAL_STOP_MS      5000 /* in a failover, which clients are waiting for */
 
 /* Computes an exponential back-off: `first_ms` after the first attempt, multiplied by `factor` for
  * each further attempt, and capped at `most_ms`. */
@@ -38,6 +39,9 @@ int64_t timeout_stop_ms(const struct group *g, int node, int resource)
 
     if (g->rules.resource[resource].stop_timeout_ms > 0) {
         return g->rules.resource[resource].stop_timeout_ms;
+    }
+    if (g->rules.resource[resource].optional && g->intent.kind == GROUP_MOVE_FAILOVER) {
+        return ms < OPTIONAL_STOP_MS ? ms : OPTIONAL_STOP_MS;
     }
     return ms < FAILOVER_STOP_MS || may_take_long ? ms : FAILOVER_STOP_MS;
 }

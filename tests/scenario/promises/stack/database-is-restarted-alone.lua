@@ -2,7 +2,7 @@
 return scenario "the database crashes under a shop that reconnects" {
     at(10, need_service("server01", "shop.service", "db.service")),
     at(60, crash_service("server01", "db.service")),
-    expect.logged { "systemctl stop worker", "systemctl start db", "systemctl start worker" },
+    expect.logged { "systemctl start db", "systemctl stop worker", "systemctl start worker" },
     expect.not_logged "systemctl stop shop",
     expect.not_logged "ip address del",
     expect.never "a move",

@@ -40,10 +40,49 @@ bool failures_count_unanswered(struct group *g, int node, int64_t began_ms)
     return last_ms != 0 && began_ms - last_ms < GROUP_STOP_AGAIN_MS;
 }
 
+/* Returns the service that a restart of the node is for, or NULL. */
+static struct group_resource *find_failed_service(const struct group *g, int node, int remediation)
+{
+    int failed = condition_find(g, node, CONDITION_FAILED);
+    bool is_service =
+        failed >= 0 && failed < g->rules.n_resources && !g->rules.resource[failed].address;
+
+    if (!is_service || !g->rules.remediation[remediation].restarts) {
+        return nullptr;
+    }
+    return &g->node[node].status.resource[failed];
+}
+
+static bool has_repaired_service(const struct group *g, int node, int64_t since_ms)
+{
+    for (int i = 0; i < g->rules.n_resources; i++) {
+        if (g->node[node].status.resource[i].repaired_ms >= since_ms) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The restarts that have cured other services do not count against this one. */
+static bool is_first_restart(const struct group *g, int node, int remediation)
+{
+    const struct group_resource *r = find_failed_service(g, node, remediation);
+    int64_t first_ms = g->node[node].failures.first_repair_ms[remediation];
+
+    if (r == nullptr || g->node[node].failures.vain_repairs[remediation] > 0) {
+        return false;
+    }
+    return r->repaired_ms < first_ms && has_repaired_service(g, node, first_ms);
+}
+
 void failures_count_repair(struct group *g, int node, int remediation)
 {
     struct group_failures *f = &g->node[node].failures;
+    struct group_resource *failed = find_failed_service(g, node, remediation);
 
+    if (failed != nullptr) {
+        failed->repaired_ms = g->now_ms;
+    }
     if (f->repairs[remediation] == 0 || g->now_ms - f->first_repair_ms[remediation] >=
                                             g->rules.remediation[remediation].within_ms) {
         f->repairs[remediation] = 0;
@@ -94,7 +133,8 @@ bool failures_is_at_limit(const struct group *g, int node, int remediation)
     const struct group_failures *f = &g->node[node].failures;
 
     return f->repairs[remediation] >= rules->attempts_max &&
-           g->now_ms - f->first_repair_ms[remediation] < rules->within_ms;
+           g->now_ms - f->first_repair_ms[remediation] < rules->within_ms &&
+           !is_first_restart(g, node, remediation);
 }
 
 static bool has_new_fault(const struct group *g)

@@ -73,8 +73,9 @@ static bool is_due(const struct group *g, int resource)
 {
     const struct group_resource *r = &g->node[g->owner].status.resource[resource];
     bool is_unstarted = r->condition.value == CONDITION_SUSPECT && !r->optional.has_run;
+    bool follows = r->condition.value == CONDITION_WORKING && r->optional.follows;
 
-    return (is_unstarted || has_failed(g, resource)) && !is_unstartable(r) &&
+    return (is_unstarted || follows || has_failed(g, resource)) && !is_unstartable(r) &&
            g->now_ms >= r->optional.next_ms;
 }
 
@@ -112,7 +113,10 @@ static bool is_start_overtaken(const struct group *g)
 
 void optional_count_try(struct group *g, int resource)
 {
-    g->node[g->owner].status.resource[resource].optional.tries++;
+    struct group_optional *o = &g->node[g->owner].status.resource[resource].optional;
+
+    o->tries++;
+    o->follows = false;
     optional_begin_pause(g, resource);
 }
 
@@ -137,12 +141,21 @@ void optional_note_failure(struct group *g, struct group_effects *fx, int resour
     o->works_ms = 0;
 }
 
+static bool is_restarting_service(const struct group *g)
+{
+    const struct group_step_state *step = &g->operation.step;
+
+    return progress_is_on_node(g, g->owner) && step->kind == GROUP_STEP_START &&
+           !g->rules.resource[step->action].address;
+}
+
 static void track_work(struct group *g, struct group_effects *fx, int resource)
 {
     struct group_optional *o = &g->node[g->owner].status.resource[resource].optional;
     char text[GROUP_TEXT_MAX];
 
     o->has_run = true;
+    o->follows |= is_restarting_service(g) && !g->rules.resource[resource].is_probed;
     if (o->works_ms == 0) {
         o->works_ms = g->now_ms;
     }

@@ -236,8 +236,9 @@ bool recheck_advance(struct group *g, struct group_effects *fx)
     bool is_whole =
         node == g->owner ? serving_runs_all(g, node) : g->node[node].health.verdict == GROUP_YES;
     uint32_t open = find_failing_spared_probes(g);
+    bool has_stopped = group_find_resource(g, node, GROUP_RESOURCE_STOPPED) >= 0;
 
-    if (open != 0 && g->now_ms >= r->began_ms + GROUP_RECONNECT_MS) {
+    if (open != 0 && (has_stopped || g->now_ms >= r->began_ms + GROUP_RECONNECT_MS)) {
         return true;
     }
     if (open == 0 && !has_step_failed(g) && is_whole) {
