@@ -418,14 +418,14 @@ function blind_status(node, service) end
 ---@return ScenarioAction
 function lose_backend(node, service) end
 
---- Makes a service answer with errors while the service `other` does not work on that node.
+--- Makes a service answer with errors while the service `other` does not work.
 ---@param node string
 ---@param service string
 ---@param other string
 ---@return ScenarioAction
 function need_service(node, service, other) end
 
---- Like `need_service`. After a restart of `other`, the errors last until the service restarts too.
+--- Like `need_service`, but the errors last until the service restarts.
 ---@param node string
 ---@param service string
 ---@param other string
@@ -439,7 +439,7 @@ function connect_once(node, service, other) end
 ---@return ScenarioAction
 function require_unit(node, service, other) end
 
---- Ends `lose_backend`, `need_service` and their like.
+--- Ends `lose_backend` and `need_service`.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
