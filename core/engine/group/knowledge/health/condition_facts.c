@@ -3,9 +3,9 @@
 #include "engine/group/knowledge/internal.h"
 
 /* A start runs all probes of its resource. One that is seldom run is awaited only for this long. */
-constexpr int64_t FIRST_RUN_MS = 15'000;
+static constexpr int64_t FIRST_RUN_MS = 15'000;
 /* A busy server may miss status checks for this long without ending a wait for its resource. */
-constexpr int64_t MISSED_REPORTS_MS = 30'000;
+static constexpr int64_t MISSED_REPORTS_MS = 30'000;
 
 static bool is_required(const struct group *g, int resource)
 {

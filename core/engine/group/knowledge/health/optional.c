@@ -3,9 +3,10 @@
 #include "engine/group/knowledge/internal.h"
 #include "engine/group/memory.h"
 
-constexpr int64_t FIRST_PAUSE_MS = 10'000;
-constexpr int64_t LONGEST_PAUSE_MS = 15 * 60'000;
-constexpr int64_t FORGET_MS = 2 * LONGEST_PAUSE_MS; /* of work, after which tries no longer count */
+static constexpr int64_t FIRST_PAUSE_MS = 10'000;
+static constexpr int64_t LONGEST_PAUSE_MS = 15 * 60'000;
+static constexpr int64_t FORGET_MS =
+    2 * LONGEST_PAUSE_MS; /* of work, after which tries no longer count */
 
 static int64_t get_pause_ms(const struct group_optional *o)
 {
