@@ -112,12 +112,26 @@ pin_files() {
     done
 }
 
+# is_on_share LINK PATH: after a lazy unmount, an open file's path lacks the mount point. The share has that file again
+# once it is mounted.
+is_on_share() {
+    while IFS= read -r directory; do
+        # shellcheck disable=SC3013  # dash, bash and BusyBox have -ef
+        if [ -n "$directory" ] && [ "$1" -ef "$directory$2" ]; then
+            return 0
+        fi
+    done <<END
+$MOVING
+END
+    return 1
+}
+
 # Filters lines of "LINK PATH": prints the paths of queues and zones, and of regular files that hold more than a PID.
 list_data_files() {
     while IFS= read -r line; do
         link=${line%% *}
         case $link in */cwd:*) printf '%s\n' "${line#* }" && continue ;; esac
-        if [ ! -f "$link" ] || [ ! -s "$link" ]; then
+        if [ ! -f "$link" ] || [ ! -s "$link" ] || is_on_share "$link" "${line#* }"; then
             continue
         fi
         case $line in *[./]pid) [ -n "$(find -H "$link" -size +11c)" ] || continue ;; esac
