@@ -4,7 +4,7 @@ return scenario "MariaDB crashes" {
     at(10, need_service("server01", "postfix", "mariadb.service")),
     at(10, need_service("server01", "nginx.service", "mariadb.service")),
     at(60, crash_service("server01", "mariadb.service")),
-    expect.logged { "systemctl start mariadb", "systemctl stop php-fpm", "systemctl start php-fpm" }, -- It has no probe.
+    expect.logged { "systemctl start mariadb", "systemctl stop php-fpm", "systemctl start php-fpm" }, -- no probe
     expect.not_logged "systemctl stop rspamd",
     expect.not_logged "systemctl stop nginx",
     expect.not_logged "the optional resource",
