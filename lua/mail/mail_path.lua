@@ -177,10 +177,16 @@ end
 ---@param r Resource
 ---@return boolean
 local function may_serve_postfix(r)
+    if not r.unit or r.optional then
+        return false
+    end
+    local is_service = r.unit:find "%.service$" or not r.unit:find "%.%l+$"
+    local is_mail_server = r.unit:find "^postfix" or r.unit:find "^dovecot"
+    if not is_service or is_mail_server then
+        return false
+    end
     local protocol = known_ports.get(r.port).name
-    local is_service = r.unit ~= nil and (r.unit:find "%.service$" or not r.unit:find "%.%l+$")
-    local is_mail_server = is_service and (r.unit:find "^postfix" or r.unit:find "^dovecot")
-    return is_service and not (is_mail_server or r.optional) and (protocol == nil or TABLE_SERVERS[protocol] == true)
+    return protocol == nil or TABLE_SERVERS[protocol] == true
 end
 
 --- Returns the probes, the most important first, and sets the list's `milters`, `conditional` and `find_table_server`.

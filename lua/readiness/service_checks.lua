@@ -34,7 +34,10 @@ local HIDDEN_ADVICE = "Stop the service, and copy its files from below the mount
 local function list_services(list, are_optional)
     local services = {}
     for _, r in ipairs(list.judged) do
-        if not (r.address or r.disk) and (r.unit or r.port) and not r.optional == not are_optional then
+        local is_program = not (r.address or r.disk)
+        local can_be_found = r.unit or r.port
+        local is_wanted = (r.optional == true) == (are_optional == true)
+        if is_program and can_be_found and is_wanted then
             table.insert(services, r)
         end
     end

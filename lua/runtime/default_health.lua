@@ -74,6 +74,20 @@ local function add_resources(list, node, spec)
     return failed, undecided
 end
 
+-- Returns what a drill is restarting on a node that gives no status, or nil.
+---@param list ResourceList
+---@param node Node
+---@return string?
+local function find_unseen_restart(list, node)
+    local restart = list.drill_restart
+    if not restart or restart.node ~= node then
+        return nil
+    elseif node.running == nil and now() < restart.ends then
+        return restart.name
+    end
+    return nil
+end
+
 local function judge_node(list, node_probes, node)
     local spec = { shared = list.shared_requirements, tolerated = {} }
     futility.find_outage(list)
@@ -94,9 +108,9 @@ local function judge_node(list, node_probes, node)
         end
     end
     local healthy, why = health.needs(spec)(node)
-    local restart = list.drill_restart
-    if healthy == false and restart and restart.node == node and node.running == nil and now() < restart.ends then
-        return nil, "a drill restarts " .. restart.name
+    local restarted = healthy == false and find_unseen_restart(list, node)
+    if restarted then
+        return nil, "a drill restarts " .. restarted
     elseif failed and healthy ~= false then
         return false, list:explain_condition(node, failed)
     elseif failed and list:is_broken(node, failed) then
