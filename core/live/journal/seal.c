@@ -22,15 +22,27 @@ static int open_directory(const struct store *store)
     return open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }
 
-/* Returns -1 if there is no such seal. */
+static int64_t to_ns(struct statx_timestamp time)
+{
+    return time.tv_sec * INT64_C(1000000000) + time.tv_nsec;
+}
+
+/* Returns the seal's ctime, or -1 if there is no such seal. A chown or chmod changes the ctime too,
+ * so a seal whose mtime is still its birth time yields that time, which was its first ctime. */
 static int64_t read_ctime_ns(int directory, bool slot)
 {
-    struct stat status;
+    struct statx status;
 
-    if (fstatat(directory, slot_names[slot], &status, AT_SYMLINK_NOFOLLOW) != 0) {
+    if (statx(
+            directory, slot_names[slot], AT_SYMLINK_NOFOLLOW,
+            STATX_BTIME | STATX_MTIME | STATX_CTIME, &status) != 0) {
         return -1;
     }
-    return status.st_ctim.tv_sec * INT64_C(1000000000) + status.st_ctim.tv_nsec;
+
+    bool has_birth_time = (status.stx_mask & STATX_BTIME) != 0;
+    bool is_untouched = has_birth_time && to_ns(status.stx_mtime) == to_ns(status.stx_btime);
+
+    return to_ns(is_untouched ? status.stx_btime : status.stx_ctime);
 }
 
 /* Only a copy is created after its newest record. */

@@ -1,14 +1,15 @@
 /* Recognises a journal that was put back from a copy, which may be older than what has happened on
  * the nodes.
  *
- * The journal stores the ctime of an empty file beside it, the seal. No program can copy a ctime,
+ * The journal stores when an empty file beside it, the seal, was created. No program can copy that,
  * and the seal is replaced at each start, with each grant, and soon after any other record. So an
  * outdated copy of the journal or of its directory fits no seal. Two names are used in turn, so
  * that the journal fits at every instant of a renewal. Version 3.3 has no seal: its journal is a
  * copy if the file is younger than its records.
  *
- * A snapshot of the whole file system keeps both files as they were, and is not recognised. A chown
- * or chmod of the seal counts as a restore, which costs only the proofs about silent nodes. */
+ * A snapshot of the whole file system keeps both files as they were, and is not recognised. Nor are
+ * files that were moved away and back. A `touch` of the seal counts as a restore. A chown or chmod
+ * does so only on a file system without birth times. */
 #pragma once
 
 #include "live/journal/store.h"

@@ -154,6 +154,30 @@ TEST(a_silent_node_stays_unproven_over_later_restarts)
     check_state(GROUP_CLEAR, GROUP_RESTORED_MARK "state\nkept");
 }
 
+static void run_in_directory(const char *command)
+{
+    char line[sizeof bench.directory + 128];
+
+    snprintf(line, sizeof line, "cd '%s' && %s", bench.directory, command);
+    ck_assert(system(line) == 0);
+}
+
+TEST(a_new_owner_or_mode_is_no_restore)
+{
+    write_history();
+    run_in_directory("chown -R \"$(id -u)\" . && chmod -R g+r .");
+    bench_open(&bench);
+    check_state(GROUP_CLEAR, "state\nkept");
+}
+
+TEST(a_copy_that_keeps_all_times_proves_nothing)
+{
+    write_history();
+    run_in_directory("for file in *; do cp -a $file copy && mv copy $file; done");
+    bench_open(&bench);
+    check_state(GROUP_NO_RECORD, GROUP_RESTORED_MARK "state\nkept");
+}
+
 /* SECURITY.md gives this as the way to declare a snapshot. */
 TEST(touching_both_seals_declares_a_restore)
 {
