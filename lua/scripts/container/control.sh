@@ -2,9 +2,9 @@
 # shellcheck disable=SC2086,SC2034  # follows common.sh and status.sh; $ids is a list
 # Runs the action $1 for the container named $3, or for the Compose project in the directory $3. $2 is the runtime; if
 # it is empty, Docker is preferred.
-runtime=$2 target=$3
+action=$1 runtime=$2 target=$3
 ASK_EVERY=300 RETRY_EVERY=60 # seconds until Compose is asked again about other containers, after an answer or a failure
-compose_seconds=3 # for one answer
+compose_seconds=20 # for one answer; a stop that fails on a busy server costs more than the wait
 
 # ---- The containers of a Compose project
 #
@@ -91,18 +91,59 @@ END
     names=${own_names:-$names}
 }
 
-# Adds the containers that Compose lists to $own, or fails and sets $error. Old versions of podman-compose lack -a.
-ask_compose() {
-    error="$target can't be read"
-    $is_readable || return
-    if ! answer=$(run_compose $compose_seconds ps -a -q 2>&1); then
-        if [ "$runtime" = docker ] || ! answer=$(run_compose $compose_seconds ps -q 2>&1); then
-            error=$(printf '%s\n' "${answer:-Compose does not answer}" | tail -n 1)
-            return 1
-        fi
+# Prints the project's containers, and then "exit CODE". Old versions of podman-compose lack -a.
+list_project() {
+    run_compose $compose_seconds ps -a -q
+    code=$?
+    if [ "$runtime" = podman ] && [ $code != 0 ] && [ $code != $TIMED_OUT ]; then
+        run_compose $compose_seconds ps -q
+        code=$?
     fi
-    own="$own $(printf '%s\n' "$answer" | grep -Ex '[0-9a-f]{12,64}')"
-    return 0
+    printf '\nexit %s\n' $code
+} 2>&1
+
+# Like list_project, but prints nothing once the status check's time is short. Compose then goes on in the background,
+# and a later check takes its answer, if the same containers still exist.
+list_project_briefly() {
+    exec 2>/dev/null # Without exec, the background job would inherit the saved stream.
+    reply=$(printf '%s\n' "$all" | cksum) && reply=$notes-${reply%% *}
+    find "${notes%/*}" -name "${notes##*/}-*" -mmin +1 -exec rm -f {} +
+    if [ ! -e "$reply" ]; then
+        true >"$reply"
+        (exec </dev/null >"$reply" 2>&1 && list_project) &
+        last_second=$((${wait_until:-now + 3} - 2)) # The runtime is asked once more afterwards.
+        while [ "$now" -le $last_second ] && ! grep -qx 'exit [0-9]*' "$reply"; do
+            sleep 0.05
+            IFS=. read -r now _ </proc/uptime
+        done
+    fi
+    if grep -qx 'exit [0-9]*' "$reply"; then
+        cat "$reply" && rm -f "$reply"
+    fi
+}
+
+# Adds the containers that Compose lists to $own, or fails and sets $error. Sets $ask_again to the seconds until then.
+ask_compose() {
+    error="$target can't be read" ask_again=$RETRY_EVERY
+    $is_readable || return
+    if [ "$action" = status ] && [ -n "$notes" ]; then
+        answer=$(list_project_briefly)
+    else
+        answer=$(list_project)
+    fi
+    case $answer in
+    '')
+        error='Compose has not answered yet' ask_again=0
+        return 1
+        ;;
+    *'exit 0')
+        own="$own $(printf '%s\n' "$answer" | grep -Ex '[0-9a-f]{12,64}')" ask_again=$ASK_EVERY
+        return 0
+        ;;
+    esac
+    error=$(printf '%s\n' "${answer%exit *}" | grep . | tail -n 1)
+    error=${error:-Compose does not answer}
+    return 1
 }
 
 # may_be_own NAME DIRECTORY: true if a container with these labels may be the project's, while Compose can't tell.
@@ -162,10 +203,10 @@ classify_containers() {
         others=''
     elif ask_compose; then
         split_containers
-        others=$rest expires=$((now + ASK_EVERY))
+        others=$rest expires=$((now + ask_again))
     else
         find_doubt
-        expires=$((now + RETRY_EVERY))
+        expires=$((now + ask_again))
     fi
     write_notes
 }
@@ -268,7 +309,6 @@ start:*)
 stop:/*)
     # A project's containers are removed, so that `compose restart` on a standby starts nothing. `down` misses those of
     # an earlier name or profile, whose exit would count as a failure after the next start.
-    compose_seconds=20 # a stop that fails on a busy server costs more than the wait
     find_containers afresh
     if [ -n "$ids" ]; then
         { run_compose 0 down --remove-orphans || run_compose 0 down; } >/dev/null 2>&1

@@ -27,7 +27,11 @@ if [ "$variant" = docker-2 ]; then
 fi
 
 prepare() { on server01 "$1" >"$LAB_DIR/prepared" 2>&1 || lab_broken "can't run $1: $(tail -n 3 "$LAB_DIR/prepared")"; }
-baton() { run_scripts 'linux/limit.sh linux/packages.sh container/common.sh container/status.sh container/control.sh' "$1" "$runtime" "$2"; }
+# A status check waits for Compose without a limit, unless the test sets $wait_until.
+baton() {
+    SCRIPT_SETTINGS="wait_until=999999999; ${SCRIPT_SETTINGS:-}" run_scripts \
+        'linux/limit.sh linux/packages.sh container/common.sh container/status.sh container/control.sh' "$1" "$runtime" "$2"
+}
 is() { # STATE DIRECTORY
     local line
     line=$(baton status "$2")
@@ -110,6 +114,13 @@ if [ "$runtime" = docker ]; then
     forget
     check "... and is not stopped if it has lost its file unseen" not is stopped $shop
     prepare "mv $top/elsewhere.gone $top/elsewhere"
+    printf '#!/bin/sh\nuntil [ -e /run/go ]; do sleep 0.1; done\nexec /usr/bin/docker-compose "$@"\n' |
+        lab_write server01 /opt/held/docker-compose 755
+    held() { SCRIPT_SETTINGS='PATH=/opt/held:$PATH wait_until=0' "$@"; }
+    check "a status check does not wait for a slow Compose" held is 'unknown.*not answered yet' $shop
+    prepare 'touch /run/go'
+    check "... and a later one takes its answer" wait_for held is running $shop
+    forget
     printf '#!/bin/sh\nsleep 4\nexec /usr/bin/docker-compose "$@"\n' | lab_write server01 /opt/slow/docker-compose 755
     SCRIPT_SETTINGS='PATH=/opt/slow:$PATH' check "... and stops again, even if Compose 1 is slow" baton stop $shop
     check "... which leaves only the other project" eval 'is stopped $shop && has_only_neighbour'
@@ -121,7 +132,7 @@ fi
 
 # Only the first check, which meets a new container, may wait for Compose.
 count_compose_calls() {
-    SCRIPT_SETTINGS='set -x' baton status "$1" 2>&1 | grep -c '^+* *run_compose'
+    SCRIPT_SETTINGS='set -x' baton status "$1" 2>&1 | grep -c '^+* *ask_compose'
 }
 choose_file $shop deploy/prod.yml
 check "an idle standby does not ask Compose again" eval 'is stopped $shop && [ "$(count_compose_calls $shop)" = 0 ]'
