@@ -50,7 +50,9 @@ require "... which is repaired" runs_on server02 server01
 check "... without a stop of the disk" not lab_log_has 'stop data on server02'
 lab_on server02 sh -c 'umount --lazy /srv/data'
 check "a file system that is gone is noticed" wait_for lab_log_has 'stop data on server02'
-require "... and the group moves" runs_on server01 server02
+require "... and is mounted again, with all that needs it" runs_on server02 server01
+lab_on server02 sh -c 'umount --lazy /srv/data'
+require "the group moves if that happens again" runs_on server01 server02
 
 require "server01 is prepared for a shutdown" wait_for lab_on server01 systemctl is-active "baton-$LAB_GROUP-shutdown"
 lab_reboot server01
