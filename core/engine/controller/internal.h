@@ -60,6 +60,8 @@ struct node_events {
 struct carrier_wait {
     uint64_t timer;     /* 0: Baton does not wait */
     int64_t lost_ms;    /* when the last wait began; 0: none has */
+    int64_t blink_ms;   /* when the link last returned between the short and the full wait */
+    bool is_gone;       /* no status check has shown the link since `lost_ms` */
     bool awaits_others; /* the wait ends when the other nodes have shown their links */
 };
 

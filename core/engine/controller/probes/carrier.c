@@ -1,12 +1,15 @@
 /* Decides when the probe of a lost carrier runs again, and so how long Baton waits for the link.
  *
- * The wait is as long as the group's last move took: a link that returns sooner has cost the
- * clients less than a move. The full wait is that of the probe's `fall` regular runs. It applies
- * if no move has been measured, and if the owner's link is not the only one that has gone, as when
- * a switch restarts. */
+ * The full wait is that of the probe's `fall` regular runs. If nothing but addresses moves, the
+ * wait is as short as the group's last move: a link that returns sooner has cost the clients less.
+ * No measurement tells how long a service will need to stop and start under its next load.
+ *
+ * The full wait also applies if the owner's link is not the only one that has gone, as when a
+ * switch restarts, and while links blink: they return after the short wait, within the full one. */
 #include "engine/controller/internal.h"
 
-#define WAIT_MIN_MS 1000
+static constexpr int64_t WAIT_MIN_MS = 1000;
+static constexpr int64_t BLINK_MEMORY_MS = 3'600'000;
 
 /* Returns NULL if there is no probe, or if its first failure would count at once. */
 static struct schedule_slot *find_slot(struct controller *c, int node)
@@ -86,18 +89,60 @@ static void on_timer(void *arg, uint64_t request, const struct world_result *res
     check_other_nodes(slot);
 }
 
+static bool has_recent_blink(const struct schedule_slot *slot)
+{
+    struct controller *c = slot->controller;
+
+    for (int node = 0; node < c->group->n_nodes; node++) {
+        int64_t blink_ms = schedule_get_slot(c, node, slot->probe)->carrier.blink_ms;
+
+        if (blink_ms != 0 && world_now_ms(c->world) - blink_ms < BLINK_MEMORY_MS) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool moves_only_addresses(const struct group_rules *rules)
+{
+    for (int i = 0; i < rules->n_resources; i++) {
+        if (!rules->resource[i].address) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static int64_t get_short_wait_ms(const struct controller *c)
+{
+    int64_t move_ms = c->availability.last_move.took_ms;
+
+    return move_ms > WAIT_MIN_MS ? move_ms : WAIT_MIN_MS;
+}
+
+static int64_t choose_wait_ms(const struct schedule_slot *slot)
+{
+    const struct controller *c = slot->controller;
+    bool is_cheap = c->availability.last_move.took_ms > 0 && moves_only_addresses(&c->group->rules);
+    int64_t full_ms = get_full_wait_ms(slot), wait_ms = full_ms;
+
+    if (slot->node != c->group->owner) {
+        wait_ms = WAIT_MIN_MS; /* Its failure moves nothing, and must count before the owner's. */
+    } else if (is_cheap && !has_recent_blink(slot)) {
+        wait_ms = get_short_wait_ms(c);
+    }
+    return wait_ms < full_ms ? wait_ms : full_ms;
+}
+
 static void begin_wait(struct schedule_slot *slot)
 {
     struct controller *c = slot->controller;
-    int64_t move_ms = c->availability.last_move.took_ms, wait_ms = get_full_wait_ms(slot);
 
-    if (move_ms > 0 && move_ms < wait_ms && WAIT_MIN_MS < wait_ms) {
-        wait_ms = move_ms > WAIT_MIN_MS ? move_ms : WAIT_MIN_MS;
-    }
     end_wait(slot);
     slot->held_ms = GROUP_NEVER_MS;
     slot->carrier.lost_ms = world_now_ms(c->world);
-    slot->carrier.timer = controller_start_timer(c, wait_ms, on_timer, slot);
+    slot->carrier.is_gone = true;
+    slot->carrier.timer = controller_start_timer(c, choose_wait_ms(slot), on_timer, slot);
     if (slot->node == c->group->owner) {
         check_other_nodes(slot);
     }
@@ -136,6 +181,19 @@ static bool is_only_loss(const struct schedule_slot *slot)
     return true;
 }
 
+/* Call this while the link is up. Only the first call after a loss counts. */
+static void note_return(struct schedule_slot *slot)
+{
+    int64_t now_ms = world_now_ms(slot->controller->world);
+    int64_t gone_ms = now_ms - slot->carrier.lost_ms;
+
+    if (slot->carrier.is_gone && gone_ms >= get_short_wait_ms(slot->controller) &&
+        gone_ms <= get_full_wait_ms(slot)) {
+        slot->carrier.blink_ms = now_ms;
+    }
+    slot->carrier.is_gone = false;
+}
+
 void carrier_track_status(struct controller *c, int node)
 {
     const struct group *g = c->group;
@@ -149,6 +207,9 @@ void carrier_track_status(struct controller *c, int node)
     bool is_new_loss = is_lost && g->node[node].health.probe[slot->probe].last != GROUP_FAIL;
     bool has_returned = !is_lost && slot->carrier.timer != 0;
 
+    if (!is_lost) {
+        note_return(slot);
+    }
     if ((is_new_loss || has_returned) && !slot->busy && !slot_is_inactive(slot)) {
         slot_start_run(slot, false);
     }
