@@ -34,6 +34,7 @@ local SAVE_EVERY  = 3600 -- seconds, for a count that has hardly changed
 ---@field deferred? QueueReading  the last reading that has counted the deferred mails
 ---@field marks table<string, { at: number, newest: string }>  by queue: the newest mail that waited there at a time
 ---@field cleared_at? number  since when no blocked mail is seen, although the state has some
+---@field is_on_trial? boolean  the blocked mail is new, and no problem unless it outlasts a retry
 ---@field resumes_at? number
 ---@field retry? { count: integer, next_at: number }  of the mail that is blocked now
 
@@ -47,7 +48,8 @@ Queue.__index = Queue
 
 function Queue:publish(node)
     local state = self.tracks[node].state or {}
-    self.list.host.set_mail_queue(node, self.is_moved and not state.is_shared, state.count, state.blocked,
+    local blocked = self.tracks[node].is_on_trial and 0 or state.blocked
+    self.list.host.set_mail_queue(node, self.is_moved and not state.is_shared, state.count, blocked,
         state.seen_at, state.is_shared, state.is_stopped, state.was_active, state.directory, state.reason)
 end
 
@@ -145,6 +147,20 @@ local function choose_cursor(track)
     return cursor
 end
 
+-- Each restart of a filter or of the mailbox server defers a few mails, which the first retry delivers. Returns true
+-- until that retry has had its result.
+---@param node Node
+---@param track QueueTrack
+---@param reading QueueReading
+---@return boolean
+local function awaits_retry(node, track, reading)
+    if track.retry then
+        return track.cleared_at ~= nil
+    end
+    return track.deferred.blocked > 0 and reading.is_running ~= false and not group.paused
+        and (node.healthy or not track.is_on_trial)
+end
+
 -- Reads the node's queue, and updates its state. Returns an error if it can't. Waits.
 ---@param node Node
 ---@return string? why
@@ -167,7 +183,9 @@ function Queue:update(node)
     end
     local blocked, reason = self:find_blocked(node, reading)
     local is_stopped = reading.is_running == false
-    if blocked > 0 and not (track.state and track.state.blocked > 0) then
+    local was_stuck = track.state and track.state.blocked > 0 and not track.is_on_trial
+    track.is_on_trial = blocked > 0 and not was_stuck and awaits_retry(node, track, reading)
+    if blocked > 0 and not was_stuck and not track.is_on_trial then
         log("warning", ("mail is stuck on %s: %s"):format(node.name, reason))
     end
     track.state = { count = reading.moving + track.deferred.resting, blocked = blocked, reason = reason,
