@@ -179,8 +179,7 @@ static void compare_service(
 }
 
 /* Returns an object with the group's services, by their names in the simulator. The value is true
- * for a required service, which Baton does not stop when it is removed, and null for an optional
- * one, whose failure is no outage that could go unnoticed. */
+ * for a required service, which Baton does not stop when it is removed. */
 static json_t *list_services(struct simulation *simulation, struct baton_error *error)
 {
     json_t *services = json_object();
@@ -197,9 +196,7 @@ static json_t *list_services(struct simulation *simulation, struct baton_error *
         if (sim_is_service_resource(name) && strchr(name, ':') != NULL) {
             bool is_required = i >= table->rules.n_resources;
 
-            json_object_set_new(
-                services, strchr(name, ':') + 1,
-                table->rules.resource[i].optional ? json_null() : json_boolean(is_required));
+            json_object_set_new(services, strchr(name, ':') + 1, json_boolean(is_required));
         }
     }
     policy_free(policy);
@@ -224,7 +221,7 @@ static bool compare_services(struct edit *edit)
     is_enough = kept > 0 && (!adds || kept == json_object_size(before));
     json_object_foreach(before, name, is_required)
     {
-        if (json_object_get(after, name) != NULL && !json_is_null(is_required)) {
+        if (json_object_get(after, name) != NULL) {
             compare_service(edit, name, "hang_service", "hangs");
             compare_service(edit, name, "break_service", "answers with errors");
         } else if (is_enough && json_is_true(is_required)) {

@@ -294,6 +294,21 @@ static void describe_served(struct outcome *outcome)
     describe_prospect(outcome);
 }
 
+/* Such a fault is no outage, but Baton would have tried a restart if it had seen the fault. */
+static bool has_faulty_optional(const struct sim *sim)
+{
+    for (int node = 0; node < sim->n_nodes; node++) {
+        for (int i = 0; i < sim->node[node].n_resources; i++) {
+            const struct sim_resource *resource = &sim->node[node].resource[i];
+
+            if (resource->dispensable && (resource->hung || resource->broken)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 json_t *outcome_describe(struct run *run)
 {
     struct sim *sim = run_get_sim(run);
@@ -314,6 +329,7 @@ json_t *outcome_describe(struct run *run)
     read_timeline(run, &outcome);
     if (outcome.serves != NULL) {
         describe_served(&outcome);
+        outcome.is_unnoticed = !outcome.has_acted && has_faulty_optional(sim);
     } else {
         describe_down(&outcome);
     }
