@@ -48,8 +48,8 @@ local function fetch_entrances(self, node)
     local found = { words = {}, is_partial = not result.ok }
     for path, target in result.out:gmatch "(/[^\t\n]*)\t([^\n]+)\n" do
         if #found.words == 2 * PATHS_MAX then
-            return nil, ("%s has over %d links to the shared data: list their directory in accepted")
-                :format(node.name, PATHS_MAX)
+            return nil, ("%s has over %d links to the shared data. Run: baton accept %s DIRECTORY")
+                :format(node.name, PATHS_MAX, group.name)
         end
         table.move({ path, target }, 1, 2, #found.words + 1, found.words)
     end

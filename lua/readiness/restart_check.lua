@@ -27,7 +27,7 @@ local OBSTACLES = {
     untested   = "systemd can't run the configuration test of {unit} on {node}. See there: journalctl -u {test}",
     unsearched = "Baton can't read the private {directory} of {unit} on {node}, which a restart would delete",
     temporary  = "a restart of {unit} on {node} would delete the files in its private {directory}. Move its data to "
-        .. "the share or disk, or add {directory} to the setting accepted",
+        .. "the share or disk, or run: baton accept {group} {directory}",
 }
 
 ---@return string  the temporary directories that the setting `accepted` does not list
@@ -61,7 +61,7 @@ function restart_check.find_obstacle(_, units, node)
     if result.code ~= FOUND or not OBSTACLES[kind] then
         return ("can't test the service's configuration on %s: %s"):format(node.name, remote.format_error(result))
     end
-    local names = { unit = unit, node = node.name, test = test_unit, directory = directory }
+    local names = { group = group.name, unit = unit, node = node.name, test = test_unit, directory = directory }
     return (OBSTACLES[kind]:gsub("{(%l+)}", names))
 end
 

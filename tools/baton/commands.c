@@ -24,6 +24,12 @@ const struct command commands[] = {
      "  baton add mail --fence ipmi\n"
      "  baton add mail --unit nginx --optional nginx\n"
      "  baton add --notify ops@example.org --mail-server relay.example.org\n"},
+    {"accept", "GROUP WHAT…", 2, ARGS_COUNT_MAX, command_accept,
+     "declare that a finding is as intended",
+     "WHAT is the path, unit or port that the finding's advice names. Baton adds it\n"
+     "to the setting `accepted`. A move leaves such a path behind.\n",
+     "  baton accept files /var/lib/samba\n"
+     "  baton accept mail backup.service certificate:993\n"},
     {"replace", "NODE [HOST]", 1, 2, command_replace,
      "replace a server by another, or accept a reinstalled one",
      "HOST takes the place and the priority of NODE in all its groups.\n"

@@ -73,7 +73,7 @@ sub search_storage {
             last if $found{$named};
             if (time >= $ends) {
                 push @gaps, "the search for the server's name has timed out in " . get_public($directory)
-                    . ': list the large directories in the setting accepted';
+                    . ': exclude the large directories with baton accept';
                 return [values %found], \@gaps;
             }
             my $path = "$directory/$name";

@@ -8,7 +8,6 @@
 lab_enter systemd "$@"
 web_up
 asks() { lab_baton "$@" >"$LAB_DIR/said" 2>&1; }
-edit() { lab_on server03 sed -i "$1" /etc/baton/baton.xml && lab_baton reload; }
 add_unit() { printf '[Unit]\n%s\n[Service]\nType=exec\n%b\n' "$2" "$3" | write_both "/etc/systemd/system/$1.service"; }
 
 # Runs baton new on a terminal. Agrees to each yes-or-no question, and accepts each proposal.
@@ -53,7 +52,7 @@ check "another user of the disk fails preflight" not asks preflight
 check "... by its name" has_said 'a move would kill backup.service'
 check "... the standby is not ready" wait_for has_problem 'would kill backup.service'
 check "... and a drill is refused" not asks drill --wait
-require "the finding is accepted" edit 's,</policy>,<set name="accepted" value="backup.service"/>&,'
+require "the finding is accepted" lab_baton accept "$LAB_GROUP" backup.service
 check "... and the standby is ready" wait_for is_ok
 check "a move succeeds" lab_baton failover --wait
 check "... the log names what the unmount has killed" lab_log_has 'kills backup.service'

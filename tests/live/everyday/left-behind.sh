@@ -43,7 +43,7 @@ check "... and the file that differs" has_said '/opt/site/theme: the content dif
 
 on server02 'uname -n >/opt/site/theme'
 ip netns exec server02 nft 'table inet site { chain input { type filter hook input priority 0; tcp dport 81 reject; }; }'
-edit 's,</policy>,<set name="accepted" value="/var/lib/site"/>&,'
+lab_baton accept shop /var/lib/site
 check "with both settled, the standby is ready" wait_for is_ok
 check "the second drill fails" not drill
 check "... at a closed port" has_said 'port 81 did not answer at the floating address on server02'

@@ -251,8 +251,8 @@ begin 'a search of the share that times out is a gap, unless the rest is accepte
 mkdir /srv/share/large
 trace
 run ': </etc/passwd'
-SEARCH_SECONDS=0 expect "lost the search for the server's name has timed out in /srv/share: list the large directories \
-in the setting accepted"
+SEARCH_SECONDS=0 expect "lost the search for the server's name has timed out in /srv/share: exclude the large directories \
+with baton accept"
 SEARCH_SECONDS=0 ACCEPTED=/srv/share expect ''
 
 for name in mail shop zeus; do

@@ -46,5 +46,5 @@ check "... and so is its file that differs" wait_for has_problem '/etc/gallery.c
 require "neither holds a move" lab_baton failover --wait
 check "the unit does not start without its data" wait_for has_problem 'its data is on server01'
 check "... and is stopped" not on server02 'systemctl is-active gallery'
-require "the data is accepted" edit 's,</policy>,<set name="accepted" value="/var/lib/gallery"/>&,; s,<policy \([^>]*\)/>,<policy \1><set name="accepted" value="/var/lib/gallery"/></policy>,'
+require "the data is accepted" lab_baton accept shop /var/lib/gallery
 check "... and the unit starts" wait_for on server02 'systemctl is-active gallery'

@@ -62,7 +62,7 @@ prepare_data() {
         lab_baton stop app && share_queue && lab_baton start app || return
     fi
     if [ -n "$ACCEPTED" ]; then
-        on server03 "sed -i 's,</policy>,<set name=\"accepted\" value=\"$ACCEPTED\"/>&,' /etc/baton/baton.xml; baton reload"
+        lab_baton accept app "$ACCEPTED" || return
     fi
     lab_baton drill app --observe --wait || [ -n "$FORGOTTEN" ]
 }

@@ -1,4 +1,4 @@
-/* baton add, replace and remove: select the groups, print the plan, and carry it out. */
+/* baton add, accept, replace and remove: select the groups, print the plan, and carry it out. */
 #include "change.h"
 
 #include "base/text.h"
@@ -348,7 +348,7 @@ static bool apply_plan(struct change *change)
     return ok && !new_interrupted && change_write_config(change) && change_activate(change);
 }
 
-static const char *undo_changes(struct change *change)
+const char *change_undo(struct change *change)
 {
     struct baton_error cause = change->wizard.error;
     bool ok = change_restore_files(change);
@@ -414,6 +414,15 @@ void change_report_result(struct change *change)
     }
 }
 
+int change_report_unchanged(const struct change *change)
+{
+    fputs("The configuration has this already. " NEW_UNTOUCHED "\n", change->wizard.out);
+    if (change->wizard.args->json) {
+        print_owned_json(json_pack("{s:b,s:b,s:{}}", "ok", true, "changed", false, "not_cleaned"));
+    }
+    return BATON_DONE;
+}
+
 static int run_change(struct change *change, const char *group, bool adds, const char *host)
 {
     struct wizard *wizard = &change->wizard;
@@ -423,6 +432,9 @@ static int run_change(struct change *change, const char *group, bool adds, const
          !new_fail(
              wizard, BATON_NOT_FOUND, "there is no %s. Begin with: baton new", wizard->file))) {
         return new_report_failure(wizard, NEW_UNTOUCHED);
+    }
+    if (change->accepts) {
+        return change_accept(change, group);
     }
     if (change->adds_parts) {
         return change_add_parts(change, group);
@@ -446,7 +458,7 @@ static int run_change(struct change *change, const char *group, bool adds, const
         return new_report_failure(wizard, NEW_UNTOUCHED);
     }
     if (!apply_plan(change)) {
-        return new_report_failure(wizard, undo_changes(change));
+        return new_report_failure(wizard, change_undo(change));
     }
     /* The old machine was confirmed stopped, and the new one need not have its fencing token. */
     for (int i = 0; adds && change->old != NULL && strcmp(change->old, wizard->server->name) == 0 &&
@@ -466,12 +478,16 @@ static int run_change(struct change *change, const char *group, bool adds, const
 
 static char *format_reason(const char *old, bool adds, const char *host)
 {
+    if (old == NULL && !adds) {
+        return strdup("baton accept");
+    }
     if (old == NULL) {
         return host != NULL ? text_format_alloc("baton add %s", host) : strdup("baton add");
     }
     return text_format_alloc("baton %s %s", adds ? "replace" : "remove", old);
 }
 
+/* `baton accept` neither adds a server nor has an old one. */
 static int run_command(
     const struct args *args, const char *group, const char *old, bool adds, const char *host)
 {
@@ -479,7 +495,8 @@ static int run_command(
     struct change change = {
         .daemon = {.reason = reason},
         .old = old,
-        .adds_parts = old == NULL && host == NULL,
+        .accepts = old == NULL && !adds,
+        .adds_parts = adds && old == NULL && host == NULL,
         .saved = json_object(),
         .enabled = json_array(),
         .running = json_array(),
@@ -547,6 +564,11 @@ int command_add(const struct args *args)
     }
     return run_command(
         args, args->n_args > 1 ? args->arg[0] : NULL, NULL, true, args->arg[args->n_args - 1]);
+}
+
+int command_accept(const struct args *args)
+{
+    return run_command(args, args->arg[0], nullptr, false, nullptr);
 }
 
 int command_replace(const struct args *args)

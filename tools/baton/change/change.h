@@ -1,5 +1,5 @@
 /* `baton add`, `replace` and `remove`: one change in which a server may come, and a server or a
- * group may go.
+ * group may go. `baton accept` edits the configuration in the same way.
  *
  *   change.c          the main sequence: the plan, the moves, the reload
  *   change_config.c   edits, writes and restores the files on this machine
@@ -8,6 +8,7 @@
  *   change_member.c   `baton add` of a server that is a member already
  *   change_parts.c    `baton add` of a fence, a side service or a receiver
  *   change_unit.c     inspects and prepares that side service
+ *   change_accept.c   `baton accept`
  *   change_leave.c    takes Baton's files and keys off the old servers
  *
  * All that comes before the reload is undone if a step fails, except a move. */
@@ -22,6 +23,7 @@ struct change {
     struct args daemon;   /* for requests to batond */
     const char *old;      /* the name of the server that goes, or NULL */
     bool removes_group;
+    bool accepts;        /* only the setting `accepted` changes */
     bool adds_parts;     /* no server comes, and the wizard's servers are the group's nodes */
     bool unit_follows;   /* the side service starts after the group's units */
     bool is_reinstalled; /* the new server is the old one's machine, and keeps its name */
@@ -55,6 +57,10 @@ bool change_is_wanted_running(const json_t *status);
 bool change_activate(struct change *change);
 /* Waits until batond has checked the nodes, and prints the groups' headlines. */
 void change_report_result(struct change *change);
+/* Prints that the configuration needs no edit. Returns the exit code. */
+int change_report_unchanged(const struct change *change);
+/* Undoes a change that has failed before its reload. Returns a sentence about what remains. */
+const char *change_undo(struct change *change);
 
 /* Returns the old server in batond's status, or NULL. */
 const json_t *change_find_old_status(const struct change *change, int group);
@@ -115,6 +121,11 @@ void change_print_units_plan(const struct change *change);
 bool change_prepare_units(struct change *change);
 /* Fails unless batond has seen that the group, with its new units, leaves no data behind. */
 bool change_observe_units(struct change *change);
+
+/* ---- change_accept.c ---- */
+
+/* Prints the result, and returns the exit code. */
+int change_accept(struct change *change, const char *group);
 
 /* ---- change_leave.c ---- */
 

@@ -393,11 +393,7 @@ static int confirm_parts(const struct parts *parts)
     if (!check_power_in_batond(parts) || !check_data(change)) {
         return new_report_failure(wizard, NEW_UNTOUCHED);
     }
-    fputs("The configuration has this already. " NEW_UNTOUCHED "\n", wizard->out);
-    if (wizard->args->json) {
-        print_owned_json(json_pack("{s:b,s:b,s:{}}", "ok", true, "changed", false, "not_cleaned"));
-    }
-    return BATON_DONE;
+    return change_report_unchanged(change);
 }
 
 static int finish_parts(const struct parts *parts)

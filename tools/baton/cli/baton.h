@@ -66,6 +66,7 @@ int command_stop(const struct args *args);
 int command_start(const struct args *args);
 int command_restart(const struct args *args);
 int command_add(const struct args *args);
+int command_accept(const struct args *args);
 int command_replace(const struct args *args);
 int command_remove(const struct args *args);
 int command_failover(const struct args *args);

@@ -6,12 +6,14 @@
 #include "commands.h"
 
 #include "base/names.h"
+#include "base/text.h"
 #include "config/config.h"
 #include "dry_run/dry_run.h"
 #include "live/exec/hooks.h"
 #include "live/journal/journal.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -120,6 +122,29 @@ static void complete_from_config(const struct typed *typed, bool nodes, const ch
     config_free(config);
 }
 
+/* Offers what the advice of the group's checks proposes to accept. */
+static void complete_findings(const struct typed *typed, const char *current)
+{
+    json_t *status = client_fetch_status(typed->socket, RESPONSE_MS, nullptr);
+    const json_t *group = json_find_item(json_object_get(status, "groups"), "name", typed->group);
+    char *command = text_format_alloc("baton accept %s ", typed->group);
+    const json_t *check;
+    size_t i;
+
+    json_array_foreach(json_object_get(json_object_get(group, "readiness"), "checks"), i, check)
+    {
+        const char *found = strstr(json_text_at(check, "advice"), command);
+        char *words = strdup(found != nullptr ? found + strlen(command) : ""), *rest = words;
+
+        for (char *word; (word = strsep(&rest, " ")) != nullptr && text_is_plain(word);) {
+            print_completion(word, current, json_text_at(check, "name"));
+        }
+        free(words);
+    }
+    free(command);
+    json_decref(status);
+}
+
 static void complete_choices(const char *word, const char *current)
 {
     char one[WORD_SIZE];
@@ -154,6 +179,8 @@ static void complete_placeholder(const struct typed *typed, const char *word, co
         for (size_t i = 0; i < hooks_n_events; i++) {
             print_completion(hooks_events[i].name, current, hooks_events[i].when);
         }
+    } else if (strncmp(word, "WHAT", 4) == 0) {
+        complete_findings(typed, current);
     } else if (strcmp(word, "KIND") == 0) {
         for (size_t i = 0; journal_kind_name((int)i) != NULL; i++) {
             print_completion(journal_kind_name((int)i), current, "");

@@ -758,6 +758,9 @@ bool new_set_up_nlb(struct wizard *wizard);
 /* ---- write/new_config.c ---- */
 
 void new_print_escaped(FILE *out, const char *before, const char *text, const char *after);
+/* Adds an entry to the setting `accepted` in the malloc'd text of the group's file. Returns false
+ * if the group is not found there. */
+bool new_add_accepted(char **text, const char *group, const char *entry);
 /* Writes a new file that only its owner can read. */
 bool new_write_private(struct wizard *wizard, const char *path, const char *text);
 /* Returns the file's contents, malloc'd. On failure, sets the error and returns NULL. */

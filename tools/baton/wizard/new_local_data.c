@@ -5,7 +5,6 @@
 
 #include "base/names.h"
 #include "base/text.h"
-#include "baton/cli/xml_edit.h"
 
 #include <errno.h>
 #include <stdcountof.h>
@@ -171,32 +170,6 @@ bool new_prompt_caches(struct wizard *wizard)
 
 /* ---- After the observation ---- */
 
-/* Returns false if the group has no <policy>. */
-static bool add_accepted(char **text, const char *group, const char *place)
-{
-    struct xml_span parent =
-        xml_edit_find(*text, (struct xml_span){0, SIZE_MAX}, "group", "name", group);
-    struct xml_span policy = xml_edit_find(*text, parent, "policy", nullptr, nullptr), set;
-    char *old, *value;
-
-    if (policy.end == 0) {
-        return false;
-    }
-    set = xml_edit_find(*text, policy, "set", "name", "accepted");
-    if (set.end == 0) {
-        value = text_format_alloc("<set name=\"accepted\" value=\"%s\"/>", place);
-        xml_edit_add_child(text, policy, (struct xml_span){}, value);
-        free(value);
-        return true;
-    }
-    old = xml_edit_get(*text, set, "value");
-    value = text_format_alloc("%s,%s", old != nullptr ? old : "", place);
-    xml_edit_set(text, set, "value", value);
-    free(value);
-    free(old);
-    return true;
-}
-
 static bool save_text(struct wizard *wizard, const char *file, const char *text)
 {
     return save_file(file, text, strlen(text)) ||
@@ -214,10 +187,8 @@ static bool edit_file(
         return false;
     }
     text = strdup(old);
-    ok = (add_accepted(&text, wizard->group, place) ||
-          new_fail(
-              wizard, BATON_REFUSED,
-              "the group has no <policy>. Add %s to the setting accepted in %s", place, file)) &&
+    ok = (new_add_accepted(&text, wizard->group, place) ||
+          new_fail(wizard, BATON_REFUSED, "%s can't be edited. Is it UTF-8?", file)) &&
          save_text(wizard, file, text);
     if (ok && !new_request(
                   wizard, args, move_build_request(args, "reload"), "batond refuses the setting")) {

@@ -2,6 +2,7 @@
 #include "baton/wizard/new.h"
 
 #include "base/text.h"
+#include "baton/cli/xml_edit.h"
 #include "config/xml/xml.h"
 #include "system/descriptor.h"
 #include "system/input/text_file.h"
@@ -80,6 +81,34 @@ void new_print_escaped(FILE *out, const char *before, const char *text, const ch
 
     fprintf(out, "%s%s%s", before, (const char *)escaped, after);
     xmlFree(escaped);
+}
+
+/* Each entry gets a <set> of its own. They add up, and a person can delete one by its line. */
+bool new_add_accepted(char **text, const char *group, const char *entry)
+{
+    const struct xml_span everywhere = {0, SIZE_MAX};
+    struct xml_span parent = xml_edit_find(*text, everywhere, "group", "name", group), policy;
+    char *xml;
+    size_t len;
+    FILE *out;
+
+    if (parent.end == 0) {
+        return false;
+    }
+    policy = xml_edit_find(*text, parent, "policy", nullptr, nullptr);
+    out = open_memstream(&xml, &len);
+    fputs(policy.end == 0 ? "<policy>\n  " : "", out);
+    new_print_escaped(out, "<set name=\"accepted\" value=\"", entry, "\"/>\n");
+    fputs(policy.end == 0 ? "</policy>" : "", out);
+    fclose(out);
+    if (policy.end == 0) {
+        xml_edit_add_child(
+            text, parent, xml_edit_find(*text, parent, "node", nullptr, nullptr), xml);
+    } else {
+        xml_edit_add_child(text, policy, (struct xml_span){}, xml);
+    }
+    free(xml);
+    return true;
 }
 
 static void print_parameter(FILE *out, const char *name, const char *value)

@@ -1,4 +1,4 @@
-/* Tests how `baton add` and `baton replace` edit the configuration. */
+/* Tests how `baton add`, `baton accept` and `baton replace` edit the configuration. */
 #include "fixtures/temporary.h"
 #include "unit.h"
 
@@ -112,4 +112,20 @@ TEST(a_new_server_is_the_last_also_without_priorities)
     ck_assert_ptr_null(strstr(change.xml[0], "priority"));
     ck_assert_int_eq(config_find_node(change.wanted->group, "three")->priority, 3);
     free_change(&change, change.wizard.existing);
+}
+
+TEST(an_accepted_finding_creates_a_missing_policy)
+{
+    char *text = strdup(CONFIG);
+    struct config *config;
+
+    ck_assert(!new_add_accepted(&text, "shop", "/var/lib/a"));
+    ck_assert(new_add_accepted(&text, "mail", "/var/lib/a"));
+    ck_assert(new_add_accepted(&text, "mail", "/srv/Q&A"));
+    write_text("baton.xml", text);
+    config = load_config();
+    ck_assert_int_eq(config->group[0].n_params, 1);
+    ck_assert_str_eq(config->group[0].param[0].value, "/var/lib/a,/srv/Q&A");
+    config_free(config);
+    free(text);
 }
