@@ -19,10 +19,11 @@ local tables         = require "tables"
 
 local assembly = {}
 
-local ADDRESS_TIMEOUT = 10 -- seconds to add or remove an address
-local HOOK_TIMEOUT    = 30 -- seconds for a start hook, as in builtin_objects.lua
-local LAST_RESORT     = 30 -- seconds, as in default.lua
-local WITNESS_DELAY   = 45 -- seconds, as in default.lua
+local ADDRESS_TIMEOUT  = 10 -- seconds to add or remove an address
+local HOOK_TIMEOUT     = 30 -- seconds for a start hook, as in builtin_objects.lua
+local LAST_RESORT      = 30 -- seconds, as in default.lua
+local WITNESS_DELAY    = 45 -- seconds, as in default.lua
+local STATUS_RESOURCES = 4  -- `status_deadline` is for so many; a node checks one resource after the other
 
 local function add_fences(list, spec)
     local fences = fence_levels.build_from_config(list)
@@ -110,11 +111,11 @@ local function reject_share_mount(list)
     end
 end
 
-local function apply_settings(spec, set)
+local function apply_settings(spec, set, n_resources)
     spec.obeys_alerts = set.alerts == "command"
     spec.settle = set.settle
     spec.status_every = set.every
-    spec.status_deadline = set.status_deadline
+    spec.status_deadline = set.status_deadline * math.max(1, n_resources / STATUS_RESOURCES)
     spec.status_fall = set.fall
     spec.fail_after = set.fail_after
     spec.upgrade_wait = set.upgrade_wait
@@ -152,7 +153,7 @@ function assembly.complete(spec, host)
     assembled.default_health = default_health.make(list)
     spec.remediation = repairs.build(list, spec.remediation)
     complete_transitions(list, spec.transitions, spec.only_if)
-    apply_settings(spec, set)
+    apply_settings(spec, set, #list + #list.services)
     for name in pairs(spec.probes) do -- Reuse this table: error messages cite its source line.
         spec.probes[name] = nil
     end

@@ -396,4 +396,15 @@ test("a late check of the shutdown state gets only the time that is left", funct
     equal(host.requests[#host.requests].timeout, 0.5)
 end)
 
+test("the status check of more than four resources gets more time", function()
+    for count, seconds in pairs { [1] = 5, [4] = 5, [8] = 10 } do
+        local resources = {}
+        for i = 1, count do
+            resources[i] = { tag = "unit", attributes = { name = "part" .. i .. ".service" }, where = "baton.xml:3" }
+        end
+        local _, spec = load_policy("default.lua", { group = { resources = resources } })
+        equal(math.tointeger(spec.status_deadline), seconds)
+    end
+end)
+
 minihost.finish()
