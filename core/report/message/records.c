@@ -173,6 +173,10 @@ void topic_add_record(
         (record->notice == GROUP_NOTICE_CANCELLED || record->notice == GROUP_NOTICE_FAILED)) {
         entry->is_cancelled = record->notice == GROUP_NOTICE_CANCELLED;
     }
+    /* An observation is no work of its own, but must not lend its verdict to the work before it. */
+    if (is_notice && record->notice == GROUP_NOTICE_DRILL_FAILED && topic->kind == TOPIC_PLANNED) {
+        text_copy(entry->work, sizeof entry->work, "drill");
+    }
     if (is_action(record)) {
         topic->active_ms = g->wall_ms;
         add_action(entry, controller_format_record(g, record, text), g->wall_ms);
