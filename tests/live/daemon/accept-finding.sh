@@ -19,7 +19,8 @@ is_unchanged() { cmp "$work/before" "$file"; }
 has_no_effect() { cp "$file" "$work/before" && accept files "$@" && is_unchanged; }
 refuses() { cp "$file" "$work/before" && not accept "${@:2}" && has_text "$1" "$work/refused" && is_unchanged; } # CAUSE ARGUMENT…
 uses() { # SETTING
-    run_baton status --json | jq -e --arg setting "$1" 'any(.groups[0].readiness.checks[]; .detail | endswith($setting))' >/dev/null
+    run_baton status --json |
+        jq -e --arg setting "$1" 'any(.groups[0].readiness.checks[]; .detail | endswith($setting))' >/dev/null
 }
 list_completions() { run_baton complete accept files "$1" | cut -f 1; }
 

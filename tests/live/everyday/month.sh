@@ -51,7 +51,6 @@ upgrade() { interrupt install_debs "$1" "$service" "$([ "$service" != docker ] |
 recreate() { [ "$1" = server02 ] || interrupt control "$1" try-restart 'up -d --force-recreate'; }
 restart() { interrupt control "$1" restart restart; }
 reload() { control "$1" reload 'kill -s HUP'; }
-rotate_logs() { on "$1" 'journalctl --rotate; logrotate --force /etc/logrotate.conf || :'; }
 reload_systemd() { on "$1" 'systemctl daemon-reexec; systemctl restart ssh'; }
 reboot_standby() { lab_reboot server02; }
 reboot_controller() { lab_stop_batond && lab_cut controller && sleep "$2" && lab_reconnect && lab_start_batond; }

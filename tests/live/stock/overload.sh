@@ -21,8 +21,8 @@ for_each() {
     done
 }
 
-download_packages() { [ ${#PACKAGES[@]} -eq 0 ] || download "stock-$NAME" "${PACKAGES[@]}" || exit 2; }
-for_each download_packages
+download_or_exit() { download_packages || exit 2; }
+for_each download_or_exit
 lab_enter systemd "$@"
 
 FULL_S=45   # longer than the 30 s for which a probe waits
@@ -53,10 +53,7 @@ guard() {
 }
 
 # The wizard also fails for local files that the administrator has yet to move or accept.
-run_wizard() {
-    manual_baton new "$NAME" --servers "$(lab_address server01),$(lab_address server02)" --user admin --notify ops@baton.test \
-        --mail-server "$MAIL_SERVER" --take-over "${ANSWERS[@]}" || [ -n "$QUEUE$ACCEPTED" ]
-}
+run_wizard() { guard_service || [ -n "$QUEUE$ACCEPTED" ]; }
 
 fill() {
     lab_exec client "$LAB_HERE/crowd" "${CROWD_PROTOCOL:-$SERVICE_PROTOCOL}" "$LAB_CLIENTS_FLOATING" "$SERVICE_PORT" "$CROWD" \

@@ -10,10 +10,7 @@ HERE=$LAB_ROOT/tests/live/stock NAME=${2:?the service} EXTENT=${3:-whole}
 # shellcheck source=tests/live/stock/site
 . "$HERE/site"
 # shellcheck source=/dev/null
-. "$HERE/services/$NAME" || exit 2
-if [ ${#PACKAGES[@]} -gt 0 ]; then
-    download "stock-$NAME" "${PACKAGES[@]}" || exit 2
-fi
+. "$HERE/services/$NAME" && download_packages || exit 2
 lab_enter systemd "$@"
 
 OUTAGE_MAX_MS=15000 # besides the service's own start
@@ -68,8 +65,7 @@ prepare_data() {
 }
 
 guard() {
-    manual_baton new app --servers "$(lab_address server01),$(lab_address server02)" --user admin --notify ops@baton.test \
-        --mail-server "$MAIL_SERVER" --take-over "${ANSWERS[@]}" 2>&1 | tee "$LAB_DIR/wizard"
+    guard_service 2>&1 | tee "$LAB_DIR/wizard"
     return "${PIPESTATUS[0]}"
 }
 print_verdict() { sed -n '/^Checking the servers/,$p' "$LAB_DIR/wizard"; }
