@@ -1,5 +1,6 @@
 --- Runs a readiness check. Its failure stands until the check passes on the same node; a check that is skipped or has
---- no result changes nothing. A finding about data that does not move also binds the engine.
+--- no result changes nothing. A finding about data either binds the engine too, or is only a question;
+--- see data_findings.lua.
 
 local advice_text   = require "advice_text"
 local data_findings = require "data_findings"
@@ -49,14 +50,17 @@ end
 ---@param list ResourceList
 ---@param c table  a check
 ---@param node? Node
----@return boolean? passed, string? detail, string|integer? advice  or CHECK_SKIPPED
+---@return boolean? passed, string? detail, string|integer? advice  or CHECK_SKIPPED. Only a question passes with advice
 function check_runner.run(list, c, node)
     if c.on == "group" then
         node = nil
     end
-    local value, detail, advice = c.run(node)
-    local is_local, is_skipped = value == "local", value == "skipped"
-    local result, text = script_values.normalise(not (is_local or is_skipped) and value, detail)
+    local value, detail, advice, subjects = c.run(node)
+    local is_local, is_skipped, is_question = value == "local", value == "skipped", value == "question"
+    if is_local or is_skipped or is_question then
+        value = is_question
+    end
+    local result, text = script_values.normalise(value, detail)
     local store = list:get_start_record().observations
     if is_skipped or result == nil then
         local failure = find_standing_failure(c, node, is_skipped)
@@ -78,12 +82,15 @@ function check_runner.run(list, c, node)
     if result == true then
         standing.set("failures", c.name, node, nil)
         data_findings.set_checked(store, c.name, node, nil)
-        return true, text, advice
+        if is_question then
+            return true, text, advice or c.advice or "remove the cause"
+        end
+        return true, text
     elseif result == false then
         keep_failure(c, node, text, advice or c.advice)
     end
     if is_local then
-        data_findings.set_checked(store, c.name, node, text)
+        data_findings.set_checked(store, c.name, node, text, subjects)
     end
     return result, text, advice or c.advice
 end

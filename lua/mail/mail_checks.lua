@@ -1,6 +1,8 @@
---- Checks that mail would work on each server with Postfix and Dovecot. Only local mailboxes prevent a failover.
+--- Checks that mail would work on each server with Postfix and Dovecot. Only local mailboxes on the active node
+--- prevent a failover.
 
 local assembled      = require "assembled"
+local data_findings  = require "data_findings"
 local findings       = require "findings"
 local inventory      = require "inventory"
 local lookups        = require "lookups"
@@ -23,6 +25,29 @@ local MAILBOXES = script_file "linux/mounts.sh" .. "\n" .. script_file "linux/cu
 local RECIPIENT = script_file "mail/recipient.sh"
 local BOUNCES   = script_file "mail/bounces.sh"
 
+-- While no node is known to be active, a node's finding keeps its grade. Waits.
+---@param node Node
+---@return boolean
+local function is_standby(node)
+    local has_finding = data_findings.get_checked(assembled.get_observations(), "mailboxes", node) ~= nil
+    return node ~= assembled.find_active_node() and (group.active_node ~= nil or not has_finding)
+end
+
+---@param output string  of mailboxes.sh
+---@return { setting: string, path: string, evidence: DataEvidence }[] known
+---@return { setting: string, path: string, evidence: DataEvidence }[] others
+local function list_local_mailboxes(output)
+    local has_shared, known, others = ("\n" .. output):find "\nshared\t", {}, {}
+    for setting, path, mark in ("\n" .. output):gmatch "\nlocal\t([^\t]+)\t([^\t\n]+)\t?(%l*)" do
+        local evidence = mark == "unread" and has_shared and "unread_mail" or "configured"
+        if not findings.is_accepted(path) then
+            table.insert(data_findings.is_known(evidence) and known or others,
+                { setting = setting, path = path, evidence = evidence })
+        end
+    end
+    return known, others
+end
+
 local function check_mailboxes(prefix, node)
     local result = node:exec { command = remote.shell(prefix .. MAILBOXES, group.share or ""), timeout = 25,
         output_max = 1 << 20 }
@@ -30,13 +55,17 @@ local function check_mailboxes(prefix, node)
         return nil, inventory.describe_failure(node, result)
     end
     local share = group.share and "the share " .. group.share or "a share"
-    for setting, path in ("\n" .. result.out):gmatch "\nlocal\t([^\t]+)\t([^\n]+)" do
-        if not findings.is_accepted(path) then
-            local advice = { "on %s: move the mail to %s, and change that setting; see baton-floating-ip(7)",
-                node.name, { share } }
-            return "local", ("%s keeps mail in %s, which is not on %s"):format(setting, path, share),
-                findings.extend_advice(advice, { path })
+    local known, others = list_local_mailboxes(result.out)
+    local places = known[1] and known or others
+    if places[1] then
+        local text = ("%s keeps mail in %s, which is not on %s"):format(places[1].setting, places[1].path, share)
+        local advice = { "on %s: move the mail to %s, and change that setting; see baton-floating-ip(7)",
+            node.name, { share } }
+        local paths = tables.list_keys(tables.to_set(tables.list_field(places, "path")))
+        if is_standby(node) then
+            return data_findings.report("on_standby", ("on %s, %s"):format(node.name, text), advice, paths)
         end
+        return data_findings.report(places[1].evidence, text, advice, paths)
     end
     if result.out == "" and not group.share then
         return true, "this server only passes mail on"

@@ -12,6 +12,8 @@ local findings = {}
 findings.OPTIONAL = "optional-"
 
 local PORT_FINDINGS = tables.to_set { "address", "certificate", "firewall", "queue", "replica" }
+local COMMON_DIRECTORIES = tables.to_set { "", "/etc", "/home", "/mnt", "/opt", "/srv", "/usr", "/usr/local", "/var",
+    "/var/lib", "/var/local", "/var/opt", "/var/spool" }
 
 --- Returns the places whose data moves with the service: the share, and the directories of the disks.
 ---@param list ResourceList
@@ -75,17 +77,26 @@ function findings.list_places(files)
     return places
 end
 
+--- Returns the directories of the files, sorted. A question names no file, whose name a client may have chosen, unless
+--- its directory has the files of all programs.
+---@param files string[]  as for list_places
+---@return string[]
+function findings.list_directories(files)
+    local directories = {}
+    for _, file in ipairs(files) do
+        local parent = file:match "^(.*)/"
+        local is_common = COMMON_DIRECTORIES[parent] and not file:find "/$"
+        directories[is_common and file or parent] = true
+    end
+    return tables.list_keys(directories)
+end
+
 --- Returns the advice of a check, followed by how to accept its findings instead.
 ---@param advice Advice
 ---@param found string[]
 ---@return Advice
 function findings.extend_advice(advice, found)
-    local list = advice_text.join(found, ",")
-    local how = { 'add <set name="accepted" value="%s"/> to the group\'s <policy>', list }
-    if findings.list_accepted()[1] then
-        how = { "add %s to the setting accepted", list }
-    end
-    return { "%s. If that is as intended, %s, and run: baton reload", advice, how }
+    return { "%s. If that is as intended, run: baton accept %s %s", advice, group.name, advice_text.join(found, " ") }
 end
 
 return findings

@@ -7,6 +7,7 @@
 local data_findings  = require "data_findings"
 local drill_checks   = require "drill_checks"
 local duration       = require "duration"
+local open_files     = require "open_files"
 local optional_data  = require "optional_data"
 local remote         = require "remote"
 local restart_check  = require "restart_check"
@@ -97,6 +98,7 @@ local function restart_parts(self, node, seconds)
         return false, group.paused and "the group was paused" or "the service has failed"
     end
     local began = now()
+    self.containers = {}
     for _, part in ipairs(self.parts) do
         if not (part.name:find "%.socket$" or part.name:find "%.timer$") then
             local command = part.restart or remote.as_root { "systemctl", "try-restart", "--", part.name }
@@ -104,6 +106,9 @@ local function restart_parts(self, node, seconds)
             local result = node:exec { command = command, timeout = math.max(ends - now(), 1) }
             list.drill_restart = nil
             list:invalidate_status(node)
+            for id in (part.resource and result.out:match "restarted ([%x ]+)" or ""):gmatch "%x+" do
+                self.containers[id] = part.resource
+            end
             if not (result.ok or is_optional(list, part)) then
                 return false, ("the restart of %s has failed: %s"):format(part.name, remote.format_error(result))
             end
@@ -122,7 +127,7 @@ end
 
 -- An incomplete trace proves nothing to be gone, so the earlier findings stand.
 local function save_trace(store, units, node, seen)
-    for _, key in ipairs(seen.gap and { "writes", "host_paths", "users" } or {}) do
+    for _, key in ipairs(seen.gap and { "writes", "host_paths", "rereads", "namesakes", "users" } or {}) do
         seen[key] = tables.list_keys(tables.to_set(tables.join(store.seen[key] or {}, seen[key])))
     end
     store:set_trace(seen)
@@ -133,7 +138,7 @@ end
 -- Returns whether the service still works, and what was observed or has failed. Waits.
 local function trace(self, node, seconds)
     local obstacle = restart_check.find_obstacle(self.list, self.units, node)
-        or service_checks.find_hidden_data(self.list, node)
+        or open_files.find_hidden_data(self.list, node)
     if obstacle then
         return false, obstacle
     elseif not self.parts[1] then
@@ -184,6 +189,8 @@ function Drill:observe(standby, only_observes, seconds)
     if not only_observes then
         self.endpoints = list_endpoints(self.list, active, ports)
         set_lost_ports(record, standby, {})
+    elseif not (record.observations.seen.gap or record.observations.seen.untraceable) then
+        record.observations:update { glimpses = {} } -- A person has asked for a new look.
     end
     local found = drill_checks.list_findings(self.list, standby, true)
     return true, detail, table.concat(tables.list_field(found, "text"), "\n")
@@ -228,7 +235,7 @@ function drill.new(list, units, harmless_reads)
     for _, r in ipairs(list.judged) do
         if r.kind == "container" or r.kind == "compose" then
             local restart = require("container").get_restart_command(r)
-            table.insert(self.parts, { name = r.kind .. " " .. r.name, restart = restart })
+            table.insert(self.parts, { name = r.kind .. " " .. r.name, restart = restart, resource = r.name })
             self.has_containers = true
         end
     end

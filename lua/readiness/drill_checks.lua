@@ -13,6 +13,17 @@ local drill_checks = {}
 local NAMED_MAX = 3  -- findings in a check's result
 local LINES_MAX = 20 -- findings in the drill's output
 
+---@param list ResourceList
+---@param finding DataFinding
+---@return Advice
+local function advise_on_data(list, finding)
+    if finding.is_host_path then
+        return { "give the service the same name on all servers, and move %s to that name", finding.name }
+    end
+    local storage = group.share or tables.list_field(list, "directory")[1] or "a share or a shared disk"
+    return { "after baton stop, move %s to %s, and configure that on all servers", finding.name, { storage } }
+end
+
 --- Returns the findings that are not accepted.
 ---@param list ResourceList
 ---@param node Node
@@ -20,18 +31,12 @@ local LINES_MAX = 20 -- findings in the drill's output
 ---@return { text: string, advice: Advice, name?: string }[]  the setting `accepted` takes the name
 function drill_checks.list_findings(list, node, is_standby)
     local seen = list:get_start_record().observations.seen
-    local storage = group.share or tables.list_field(list, "directory")[1] or "a share or a shared disk"
     local found = {}
     if is_standby and seen.gap then
         table.insert(found, { text = "the observation is incomplete: " .. seen.gap, advice = { "remove that cause" } })
     end
     for _, finding in ipairs(is_standby and data_findings.list_traced(seen) or {}) do
-        local advice = { "after baton stop, move %s to %s, and configure that on all servers", finding.name,
-            { storage } }
-        if finding.is_host_path then
-            advice = { "give the service the same name on all servers, and move %s to that name", finding.name }
-        end
-        table.insert(found, { name = finding.name, text = finding.text, advice = advice })
+        table.insert(found, { name = finding.name, text = finding.text, advice = advise_on_data(list, finding) })
     end
     for _, unit in ipairs(is_standby and seen.users or {}) do
         table.insert(found, { name = unit, text = unit .. " uses the group's disk, but does not move",
@@ -130,6 +135,11 @@ local function check_observed(list, units)
     elseif tables.find(units, function(unit) return not observed[unit] end) then
         return "skipped", ("until then, there is no automatic failback; run: baton drill %s --observe")
             :format(group.name)
+    end
+    local question = data_findings.list_traced(seen, "question")[1]
+    if question then
+        local advice = { "%s. Then run: baton drill %s --observe", advise_on_data(list, question), group.name }
+        return data_findings.report(question.evidence, question.text, advice, { question.name })
     end
     return true, "across a restart"
 end

@@ -14,7 +14,7 @@ local PLACES_MAX = 20 -- of one resource and source
 ---@field node string  the name of the node that has the data
 ---@field text string
 ---@field traced string[]  the places that a drill has seen
----@field open string[]  those in which a check has seen open files
+---@field open string[]  those in which two checks have seen the same file open
 
 ---@param data OptionalData
 ---@return string[]
@@ -39,6 +39,15 @@ local function save(store, name, data)
     if not serial.equal(all, store.seen.optional_data or {}, {}) then
         store:update { optional_data = all }
     end
+end
+
+--- Returns the places in which a resource is known to keep data.
+---@param store ObservationStore
+---@param name string  of the resource
+---@return string[]
+function optional_data.list_places(store, name)
+    local data = (store.seen.optional_data or {})[name]
+    return data and list_places(data) or {}
 end
 
 --- Records what a source has found for a resource on a node.

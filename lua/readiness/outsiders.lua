@@ -1,14 +1,15 @@
 --- The checks of the units outside the group: none may write to the share, and each that the service uses on its own
 --- server must run on the standby too. They look at the same facts as `baton new`.
 
-local advice_text  = require "advice_text"
-local assembled    = require "assembled"
-local findings     = require "findings"
-local remote       = require "remote"
-local shared_text  = require "shared_text"
-local standing     = require "standing"
-local tables       = require "tables"
-local unit_scripts = require "unit_scripts"
+local advice_text   = require "advice_text"
+local assembled     = require "assembled"
+local data_findings = require "data_findings"
+local findings      = require "findings"
+local remote        = require "remote"
+local shared_text   = require "shared_text"
+local standing      = require "standing"
+local tables        = require "tables"
+local unit_scripts  = require "unit_scripts"
 
 local outsiders = {}
 
@@ -77,22 +78,28 @@ local function may_belong_to_hot_group(list, node, unit)
     end)
 end
 
+-- Most looks miss a unit that writes now and then, so it is asked about for as long as it runs outside a group.
 ---@param list ResourceList
----@return boolean|"skipped"|nil, string?, Advice?
+---@return boolean|string|nil, string?, Advice?, string[]?
 local function check_share(list)
     local failure
     for _, node in ipairs(group.nodes) do
-        local result = not node.silent and inspect(node, list.judged, "print_writers", group.share)
+        local earlier = table.concat(standing.get("subjects", "share-users", node) or {}, " ")
+        local result = not node.silent and inspect(node, list.judged, "print_writers", group.share, earlier)
         local units = {}
         for unit in (result and result.ok and result.out or ""):gmatch "%S+" do
             if #units < NAMED_MAX and not (findings.is_accepted(unit) or may_belong_to_hot_group(list, node, unit)) then
                 table.insert(units, unit)
             end
         end
+        if result and result.ok then
+            standing.set("subjects", "share-users", node, units[1] and units or nil)
+        end
         if units[1] then
+            local text = ("%s on %s writes to the share, but is in no group: Baton neither stops nor moves it")
+                :format(table.concat(units, ", "), node.name)
             local advice = { "if it belongs to the service: %s", advise_adding(units) }
-            return false, ("%s on %s writes to the share, but is in no group: Baton neither stops nor moves it")
-                :format(table.concat(units, ", "), node.name), findings.extend_advice(advice, units)
+            return data_findings.report("outsider", text, advice, units)
         elseif result and not result.ok then
             failure = result
         end

@@ -1,67 +1,30 @@
---- The readiness checks that look at the running service: its open files, its listeners and its certificates.
+--- The readiness checks that look at the running service: its replication, its listeners and its certificates.
 
-local advice_text   = require "advice_text"
-local assembled     = require "assembled"
-local findings      = require "findings"
-local harmless      = require "harmless_paths"
-local known_ports   = require "known_ports"
-local optional_data = require "optional_data"
-local remote        = require "remote"
-local shared_text   = require "shared_text"
-local standing      = require "standing"
-local tables        = require "tables"
-local unit_scripts  = require "unit_scripts"
-local witness       = require "witness"
+local assembled         = require "assembled"
+local findings          = require "findings"
+local known_ports       = require "known_ports"
+local remote            = require "remote"
+local service_processes = require "service_processes"
+local standing          = require "standing"
+local tables            = require "tables"
+local witness           = require "witness"
 
 local service_checks = {}
 
-local PROCESSES   = shared_text.new(script_file "linux/sockets.sh" .. "\n" .. script_file "readiness/processes.sh")
-local LOCAL_FILES = shared_text.new(script_file "linux/mounts.sh" .. "\n" .. script_file "linux/cut_paths.sh"
-    .. "\n" .. script_file "readiness/bind_zones.sh" .. "\n" .. script_file "readiness/local_files.sh")
 local SOCKETS     = script_file "readiness/sockets.sh"
 local REPLICA     = remote.LIMIT .. script_file "readiness/replica.sh"
 local CERTIFICATE = remote.LIMIT .. script_file "readiness/certificate.sh"
 
-local NO_PROCESSES = 3 -- an exit code of local_files.sh
-local NO_ANSWER = 3    -- an exit code of replica.sh
+local NO_ANSWER = 3 -- an exit code of replica.sh
 local DAY = 86400
 local FIREWALL_PORTS_MAX = 12
-local NAMED_MAX = 3 -- paths in one result; the status cuts longer texts off
-local MAIL_SERVERS = tables.to_set { "exim", "sendmail", "opensmtpd" } -- by the letters that begin a unit's name
-local HIDDEN_ADVICE = "Stop the service, and copy its files from below the mount point; see baton-rules(7)"
 
--- Returns the essential services, or else the optional ones.
-local function list_services(list, are_optional)
-    local services = {}
-    for _, r in ipairs(list.judged) do
-        local is_program = not (r.address or r.disk)
-        local can_be_found = r.unit or r.port
-        local is_wanted = (r.optional == true) == (are_optional == true)
-        if is_program and can_be_found and is_wanted then
-            table.insert(services, r)
-        end
-    end
-    return services
-end
-
--- Returns the command for a script that follows processes.sh, for these resources.
-local function make_command(script, services, ...)
-    local names = {}
-    for _, r in ipairs(services) do
-        table.insert(names, r.unit or r.port or "")
-    end
-    local text = shared_text.join(unit_scripts.READ_SERVICE, PROCESSES, "\n", script)
-    return remote.shell(text, table.concat(names, " "), ...)
-end
-
--- Waits.
-local function inspect(node, query, script, services, ...)
-    return node:exec { command = make_command(script, services, ...), timeout = 25, query = query }
-end
+local list_services = service_processes.list_services
 
 -- Returns the listeners of the resources as a list of { protocol, address, port }; nil if they are unknown. Waits.
 local function list_sockets(node, services)
-    local result = not remote.is_windows(node) and inspect(node, nil, SOCKETS, services)
+    local result = not remote.is_windows(node)
+        and node:exec { command = service_processes.make_command(SOCKETS, services), timeout = 25 }
     if not (result and result.ok) then
         return nil
     end
@@ -73,98 +36,6 @@ local function list_sockets(node, services)
 end
 
 -- ---- The data ----------------------------------------------------------------------------------
-
--- What runs on all servers has its own files on each. The mail policy checks where the mailboxes are.
-local function list_moving(list)
-    local moving = {}
-    for _, r in ipairs(list_services(list)) do
-        if not r.is_required and r.name ~= "postfix" and r.name ~= "dovecot" then
-            table.insert(moving, r)
-        end
-    end
-    return moving
-end
-
-local function is_mail_server(r)
-    local port = r.port and known_ports.get(r.port)
-    return port and port.name == "smtp" or MAIL_SERVERS[(r.unit or ""):match "^%l*"]
-end
-
--- Returns the result of local_files.sh, the paths in it, and a text if files lie below a mount point. Any service may
--- run the machine's own mail server for a moment, to send a mail. Waits.
-local function list_local_files(list, node, moving)
-    local has_queue = tables.find(moving, is_mail_server) ~= nil
-    local result = inspect(node, "local_files", LOCAL_FILES, moving, table.concat(findings.list_storage(list), "\n"),
-        table.concat(findings.list_accepted(), "\n"), has_queue and harmless.COLD_WRITES or harmless.WRITES,
-        has_queue and "yes" or "")
-    local files, hidden = {}, nil
-    for line in (result.ok and result.out or ""):gmatch "[^\n]+" do
-        if line == "hidden" then
-            hidden = ("the service on %s writes to its own disk, below the mount point of its data"):format(node.name)
-        else
-            table.insert(files, line)
-        end
-    end
-    return result, files, hidden
-end
-
---- Returns why a restart would, or may, cut the service off from files that a mount hides. Returns nil if it would
---- not. Waits.
----@param list ResourceList
----@param node Node
----@return string?
-function service_checks.find_hidden_data(list, node)
-    if not (list_moving(list)[1] and findings.list_storage(list)[1]) or remote.is_windows(node) then
-        return nil
-    end
-    local result, _, hidden = list_local_files(list, node, list_moving(list))
-    if not result.ok and result.code ~= NO_PROCESSES then
-        return ("can't list the service's open files on %s: %s"):format(node.name, remote.format_error(result))
-    end
-    return hidden and ("%s, and a restart would leave that data there. %s"):format(hidden, HIDDEN_ADVICE)
-end
-
-local function check_data(list, active)
-    local storage = findings.list_storage(list)
-    local result, files, hidden = list_local_files(list, active, list_moving(list))
-    if result.code == NO_PROCESSES then
-        return "skipped", "Baton sees no open files of the service on " .. active.name
-    elseif not result.ok then
-        return remote.to_unknown(result)
-    elseif hidden then
-        return "local", hidden, { HIDDEN_ADVICE }
-    elseif #files == 0 then
-        return true, "no local data file is open for writing on " .. active.name
-    end
-    local names = table.concat(files, ", ", 1, math.min(#files, NAMED_MAX))
-    if #files > NAMED_MAX then
-        names = names .. " and more"
-    end
-    local places = findings.list_places(files)
-    places = { table.unpack(places, 1, math.min(#places, NAMED_MAX)) }
-    local advice = { "move %s to %s, and configure that on all servers", advice_text.join(places, ", "),
-        { storage[1] or 'a shared disk or a share (<share path="…"/> in the group)' } }
-    return "local", ("a move would leave behind what the service writes on %s: %s"):format(active.name, names),
-        findings.extend_advice(advice, places)
-end
-
-local function check_optional_data(list, active)
-    local store, failure = list:get_start_record().observations, nil
-    for _, r in ipairs(list_services(list, true)) do
-        local result, files = list_local_files(list, active, { r })
-        if result.ok then
-            optional_data.set(store, r.name, active, "open", files)
-        elseif result.code ~= NO_PROCESSES then
-            failure = result
-        end
-    end
-    optional_data.review(store, list)
-    local passed, detail, advice = optional_data.judge(store, { findings.list_storage(list)[1] or "a share" })
-    if passed and failure then
-        return remote.to_unknown(failure)
-    end
-    return passed, detail, advice
-end
 
 local DATABASES = tables.to_set { "postgresql", "mariadb", "mysql", "mysqld" }
 local STORES = tables.to_set { "redis", "redis-server", "slapd" } -- Their other instances have other files.
@@ -543,21 +414,17 @@ end
 function service_checks.make(list, find_active, has_address)
     local checks = {}
     findings.list_accepted() -- A mistake in the setting is an error when the policy is loaded.
-    if list_moving(list)[1] and #group.nodes > 1 and not remote.on_windows() then
-        table.insert(checks, check { name = "local-data", title = "the data moves with the service", on = "group",
-            timeout = 60, run = function() return check_data(list, find_active()) end })
+    if service_processes.list_moving(list)[1] and #group.nodes > 1 and not remote.on_windows() then
+        table.insert(checks, require("open_files").make_check(list, find_active))
     end
     if findings.list_storage(list)[1] and #group.nodes > 1 and not remote.on_windows() then
-        table.insert(checks, require("entrances").make_check(list, find_active,
-            function(script, ...) return make_command(script, list_moving(list), ...) end))
+        table.insert(checks, require("entrances").make_check(list, find_active))
     end
     if group.share and list_services(list)[1] and #group.nodes > 1 and not remote.on_windows() then
         table.insert(checks, require("outsiders").make_share_check(list))
     end
     if list_services(list, true)[1] and #group.nodes > 1 and not remote.on_windows() then
-        table.insert(checks, check { name = findings.OPTIONAL .. "data", on = "group", timeout = 240,
-            title = "the data of optional resources moves with them",
-            run = function() return check_optional_data(list, find_active()) end })
+        table.insert(checks, require("open_files").make_optional_check(list, find_active))
     end
     return tables.join(checks, make_service_checks(list, find_active, has_address, false),
         make_service_checks(list, find_active, has_address, true))

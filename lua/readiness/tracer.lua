@@ -12,7 +12,7 @@ local tracer = {}
 local TRACE = shared_text.new(script_file "drill/trace.pl")
 local START = shared_text.new(shared_text.join(remote.LIMIT, unit_scripts.READ_SERVICE, script_file "drill/start.sh"))
 local END   = remote.LIMIT .. script_file "drill/end.sh"
-local CUT   = script_file "linux/cut_paths.sh"
+local FILTERS = shared_text.new(script_file "linux/cut_paths.sh" .. "\n" .. script_file "linux/temporary_paths.sh")
 local MOVED = shared_text.new(script_file "linux/mounts.sh" .. "\n" .. script_file "drill/moved.sh")
 local SUMMARIZE = shared_text.new(script_file "drill/paths.pl" .. "\n" .. script_file "drill/host_paths.pl" .. "\n"
     .. script_file "drill/summarize.pl")
@@ -23,11 +23,12 @@ local PLACES_MAX  = 100 -- that one call of list_moved examines
 ---@class TraceSubject
 ---@field list ResourceList
 ---@field units string[]  the systemd units of the service
----@field parts { name: string, restart?: string[] }[]  its units, and its containers with their commands
+---@field parts { name: string, restart?: string[], resource?: string }[]  its units and containers
 ---@field has_containers? boolean  the work also starts or restarts containers, which are then traced too
+---@field containers? table<string, string>  by the ID of each container that the work has restarted: its resource
 ---@field harmless_reads string  see harmless_paths.match_reads
 
--- Returns the names of the optional resources by their units.
+-- Returns the names of the optional resources by their units, or by the names of those without a unit.
 ---@param subject TraceSubject
 ---@return table<string, string>
 local function list_optional(subject)
@@ -35,12 +36,14 @@ local function list_optional(subject)
     for _, r in ipairs(subject.list) do
         if r.optional and r.unit then
             names[r.unit:find "%.%l+$" and r.unit or r.unit .. ".service"] = r.name
+        elseif r.optional then
+            names[r.name] = r.name
         end
     end
     return names
 end
 
--- Returns the last argument of the scripts, or nothing for a group without optional units.
+-- Returns the last argument of the scripts, or nothing for a group without optional resources.
 ---@param subject TraceSubject
 ---@return string ...
 local function format_optional(subject)
@@ -52,12 +55,13 @@ end
 ---@param result Result  that of summarize.pl
 ---@return Trace
 local function parse_trace(subject, result)
-    local seen = { read = {}, write = {}, user = {}, host = {}, lost = {}, optional = {} }
+    local seen = { read = {}, write = {}, reread = {}, user = {}, host = {}, namesake = {}, lost = {}, optional = {} }
     for kind, text in result.out:gmatch "(%l+) ([^\n]+)\n" do
         table.insert(seen[kind] or {}, text)
     end
     local trace = { reads = {}, writes = {}, optional_reads = {}, optional_writes = {}, users = seen.user,
-        host_paths = seen.host, gap = result.truncated and "the tracer's result was cut off" or seen.lost[1] }
+        host_paths = seen.host, namesakes = seen.namesake, rereads = findings.list_directories(seen.reread),
+        gap = result.truncated and "the tracer's result was cut off" or seen.lost[1] }
     local names, optional_users = list_optional(subject), {}
     for _, text in ipairs(seen.optional) do
         local units, entry = text:match "^(%S+) (.*)"
@@ -79,7 +83,7 @@ local function parse_trace(subject, result)
     return trace
 end
 
----@param subject TraceSubject
+---@param subject { list: ResourceList }
 ---@return string  the share and the directories of the disks, one on each line
 local function format_storage(subject)
     return table.concat(findings.list_storage(subject.list), "\n")
@@ -96,9 +100,13 @@ local function end_trace(subject, node, name)
             table.insert(words, other.name)
         end
     end
+    local containers = {}
+    for id, resource_name in pairs(subject.containers or {}) do
+        table.insert(containers, id .. "=" .. resource_name)
+    end
     local command = remote.shell(END, name, SUMMARIZE, format_storage(subject),
         table.concat(findings.list_accepted(), "\n"), table.concat(words, " "), subject.has_containers and "yes" or "",
-        harmless_paths.WRITES, CUT, format_optional(subject))
+        harmless_paths.WRITES, FILTERS, table.concat(containers, " "), format_optional(subject))
     return node:exec { command = command, timeout = 90, output_max = 1 << 20, confidential = true }
 end
 
@@ -145,7 +153,7 @@ end
 
 --- Finds out which findings about data have been cured on a node: a place of `writes` is missing or leads to the share
 --- or a disk, and one of `host_paths` is missing. Waits.
----@param subject TraceSubject
+---@param subject { list: ResourceList }
 ---@param node Node  the one that was observed
 ---@param places string[]  results of findings.list_places, and entries of the last trace's `host_paths`
 ---@return table<string, true>? moved

@@ -10,7 +10,7 @@ local NAMES_BYTES_MAX = 256 << 10
 local GAP_BYTES_MAX   = 200
 
 -- The lists of a trace, in the order in which they get room.
-local TRACE_LISTS = { "users", "host_paths", "writes", "reads", "optional_reads" }
+local TRACE_LISTS = { "users", "host_paths", "writes", "rereads", "namesakes", "reads", "optional_reads" }
 
 ---@class Trace
 ---@field reads string[]   the files and directories that must be equal on all nodes
@@ -19,6 +19,8 @@ local TRACE_LISTS = { "users", "host_paths", "writes", "reads", "optional_reads"
 ---@field optional_writes? table<string, string[]>  likewise, by resource. Saved as `optional_data`
 ---@field users string[]   the other units that have used the group's disks
 ---@field host_paths? string[]  the written paths on the share or disk that contain the server's name, up to that name
+---@field namesakes? string[]  such paths that another program may have written
+---@field rereads? string[]  the temporary directories whose files the service has read again after its restart
 ---@field gap? string|false  why these lists are incomplete
 
 ---@class Observations: Trace
@@ -28,6 +30,9 @@ local TRACE_LISTS = { "users", "host_paths", "writes", "reads", "optional_reads"
 ---@field observed_units? string[]  the units of the last complete trace
 ---@field untraceable? string|false  why the active node could not be traced at all
 ---@field check_findings? table<string, string>  see data_findings.lua
+---@field check_subjects? table<string, string[]>  likewise
+---@field glimpses? table<string, string[]>  by check: the directories that it asks about; see open_files.lua
+---@field optional_links? table<string, table<string, string>>  by node and resource: why it can't start there
 ---@field optional_data? table<string, OptionalData>  see optional_data.lua
 ---@field failures? table<string, StandingFailure>  see standing.lua
 ---@field subjects? table<string, any>  likewise

@@ -22,9 +22,13 @@ function optional_bars.explain(list, r, node)
     if not r.optional then
         return nil
     end
-    local data = (list:get_start_record().observations.seen.optional_data or {})[r.name]
+    local seen = list:get_start_record().observations.seen
+    local data = (seen.optional_data or {})[r.name]
+    local lacking_links = seen.optional_links and seen.optional_links[node.name]
     if data and data.node ~= node.name then
         return ("its data is on %s: %s"):format(data.node, data.text)
+    elseif lacking_links and lacking_links[r.name] then
+        return lacking_links[r.name]
     end
     for _, other in ipairs(group.nodes) do
         local listener = listeners[r] and listeners[r][other]

@@ -4,6 +4,7 @@
 local advice_text       = require "advice_text"
 local bindings          = require "bindings"
 local cross_platform    = require "cross_platform"
+local data_findings     = require "data_findings"
 local nlb               = require "nlb"
 local path_scan         = require "path_scan"
 local limits            = require "limits"
@@ -104,7 +105,8 @@ local function check_share_use(spec, node, settings)
     if is_known ~= nil and resource.is_running(spec.mail, node) then
         local uses_share, seen = share_use.inspect(node, spec, is_known)
         if uses_share == false then
-            return "local", seen, { "turn failover on in SmarterMail on %s; %s moves its data to the share. If that "
+            return data_findings.get_grade "configured", seen, {
+                "turn failover on in SmarterMail on %s; %s moves its data to the share. If that "
                 .. 'file belongs on each server: <set name="local_paths" value="…"/>', node.name, command }
         elseif uses_share and not is_known then
             local done, why = share_use.record(node, spec)
@@ -247,7 +249,7 @@ local function evaluate_path_scan(found, spec)
         to_do[#to_do + 1] = smartermail_files.advise_on_paths(found.own, group.share)
     end
     if #wrong > 0 then
-        return "local", table.concat(wrong, "; "), advice_text.join(to_do, "; ")
+        return data_findings.get_grade "configured", table.concat(wrong, "; "), advice_text.join(to_do, "; ")
     end
     return true, ("%d files, no path to %s"):format(found.files, table.concat(spec.old_paths, ", "))
 end

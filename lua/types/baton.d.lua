@@ -476,10 +476,11 @@ function hook(event) end
 ---@class CheckSpec
 ---@field name string
 ---@field title? string    what the check confirms, such as "the clocks are in step" (default: the name)
----@field run fun(node?: Node): boolean|Result|"skipped"|"local"|nil, string?, (string|table)?  returns whether the
----   check passed (nil if unknown), a description, and advice. It may run commands. "skipped" shows as "not checked".
----   "local" is a failure that forbids automatic moves until the check passes: data would stay behind. Write advice
----   with a server's text as `{ "run: rm %s", name }`: a value with special characters then becomes a placeholder
+---@field run fun(node?: Node): boolean|Result|"skipped"|"local"|"question"|nil, string?, (string|table)?  returns
+---   whether the check passed (nil if unknown), a description, and advice. It may run commands. "skipped" shows as
+---   "not checked". "local" is a failure that forbids automatic moves until the check passes: data would stay behind.
+---   "question" passes with a warning. Write advice with a server's text as `{ "run: rm %s", name }`: a value with
+---   special characters then becomes a placeholder
 ---@field advice? string   the default advice for a failed check
 ---@field on? "each"|"group"  run the check for each node, or once for the group (default: "each")
 ---@field timeout? Duration  seconds (default: 30)

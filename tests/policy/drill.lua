@@ -149,7 +149,7 @@ test("local writes and other units fail each standby, until a drill no longer se
     equal(passed, false)
     contains(detail, "/var/lib/shop, and the drill has found 2 more")
     contains(minihost.format_advice(advice), "move /var/lib/shop to /srv/share")
-    contains(minihost.format_advice(advice), 'value="/var/lib/shop,/var/lib/shop2,cron.service"')
+    contains(minihost.format_advice(advice), "run: baton accept mail /var/lib/shop /var/lib/shop2 cron.service")
     equal(site.findings(site.nodes[1]), true, "the active node")
     site.world.trace = ""
     site.observe()
@@ -171,6 +171,20 @@ test("a finding about data binds until the traced node shows that the data has m
     site.findings(site.nodes[3])
     equal(site.world.asked, site.nodes[1])
     equal({ site.world.binding[0], (site.observed()) }, { "", "skipped" })
+end)
+
+test("a temporary file that is read again, and a namesake, are questions until the next trace", function()
+    local site = make_site()
+    site.world.trace = "reread /tmp/sess_visitor\nnamesake /srv/share/server01.tgz\n"
+    equal({ select(3, site.observe()), site.world.binding[0], (site.findings(site.nodes[2])) }, { "", "", true })
+    local result, detail, advice = site.observed()
+    equal({ result, detail:match "in (%S+)," }, { "question", "/tmp" })
+    equal(minihost.format_advice(advice):match "baton accept.*", "baton accept mail /tmp")
+    site.host.require("setting_values").values.accepted = "/tmp"
+    contains(select(2, site.observed()), "may file its data under the server's name")
+    site.world.trace = ""
+    site.observe()
+    equal(site.observed(), true)
 end)
 
 test("an incomplete trace ends no finding, and observes nothing", function()

@@ -63,14 +63,14 @@ test("facts that are missing or incomplete give no pass", function()
     contains(make_site { ["print_writers server02"] = { code = 1 } }.share(), "nil: ")
 end)
 
-test("a writer of the share fails on any node, unless it is accepted, or may be another group's", function()
+test("a writer of the share is a question on any node, unless it is accepted, or may be another group's", function()
     local world = { ["print_writers server02"] = "mariadb.service\n" }
     local site = make_site(world)
-    contains(site.share(), "false: mariadb.service on server02 writes to the share")
+    contains(site.share(), "question: mariadb.service on server02 writes to the share")
     world.groups = 1
     contains(site.share(), "true")
     world["print_absent server01"] = "mariadb.service\n"
-    contains(site.share(), "false")
+    contains(site.share(), "question")
     site.host.require("setting_values").values.accepted = "mariadb.service"
     contains(site.share(), "true")
 end)

@@ -60,15 +60,16 @@ local function check_database(name, answer, accepted)
     local standby = host.node "server02"
     local resources = { { name = "db", unit = "postgresql.service", port = 5432 } }
     local function find_active() return active end
+    local list = { judged = resources, get_start_record = function() return { observations = host.observations } end }
     local checks = host.require("tables").join(host.require("comparison").make_checks(resources),
-        host.require("service_checks").make({ judged = resources }, find_active, function() return true end))
+        host.require("service_checks").make(list, find_active, function() return true end))
     return find_check(host, checks, name).run(standby)
 end
 
 local function always(answer) return function() return answer end end
 
 test("local data and a replica fail their checks, and a script that fails is no pass", function()
-    equal(check_database("local-data", always { out = "/var/lib/db/a\n" }), "local")
+    equal(check_database("local-data", always { out = "configured /var/lib/db/a\n" }), "local")
     equal(check_database("no-replica", always { out = "standby.signal\n" }), false)
     equal(check_database("no-replica", always { out = "standby.signal\n" }, "replica:5432"), true)
     for _, name in ipairs { "local-data", "no-replica" } do
@@ -82,7 +83,7 @@ test("only a mail server has a queue", function()
     local function has_queue(service)
         local asked
         local host = minihost.new { group = { share = "/srv" }, answer = function(request) asked = request.command end }
-        host.require("service_checks").find_hidden_data({ judged = { service } }, host.node "server01")
+        host.require("open_files").find_hidden_data({ judged = { service } }, host.node "server01")
         return asked[#asked] == "yes"
     end
     equal(has_queue { name = "exim4", unit = "exim4.service" }, true)
@@ -94,7 +95,7 @@ test("a file below the mount point keeps a drill from restarting the service", f
     local function find_hidden_data(answer)
         local host = minihost.new { group = { share = "/srv/share" }, answer = always(answer) }
         local list = { judged = { { name = "db", unit = "postgresql.service" } } }
-        return host.require("service_checks").find_hidden_data(list, host.node "server01")
+        return host.require("open_files").find_hidden_data(list, host.node "server01")
     end
     contains(find_hidden_data { out = "hidden\n/var/lib/a\n" }, "writes to its own disk, below the mount point")
     contains(find_hidden_data { code = -1, unknown = true, detail = "timed out" }, "timed out")

@@ -46,11 +46,12 @@ local function lacks(text, word)
 end
 
 test("same-files compares what a drill has seen, except what is accepted or harmless", function()
-    local site = make_site [[mkdir d; echo "s3cret = $n" | tee conf d/own d/a.bak >d/key; touch -d 2020-1-1 conf]]
+    local site = make_site [[mkdir d; echo "s3cret = $n" | tee conf d/own d/a.bak >d/key; touch -d 2020-1-1 conf
+        echo $n | tee d/key.old d/.key.swo 'd/#key#' d/a.conf.2020-01-01 >d/core.12]]
     equal({ site.check "" }, { true, "no drill has seen a file to compare" })
     local passed, detail, advice = site.check("@/conf @/d @/gone", "", "@/d/key")
     equal({ passed, detail }, { false, "@/conf: the content differs from server01 (line 1 differs)" })
-    contains(advice, "add @/conf to the setting accepted")
+    contains(advice, "run: baton accept mail @/conf")
     lacks(site.said, "s3cret")
     equal(site.check("@/conf @/d", "", "@/conf,@/d/key"), true)
     contains(select(2, site.check("", "@/d/", "@/d/key")), "@/d/own: the content differs")

@@ -22,8 +22,8 @@ export function render_problems(problems, key, shown) {
     return distinct.length > 0 && el("ul.problems", { "data-key": key, "aria-live": "polite" }, distinct.map(one => render_problem(one, shown)));
 }
 
-function render_check({ name, outcome: result, skipped, title, node, detail, advice }, shown) {
-    const outcome = skipped ? "unknown" : result;
+function render_check({ name, outcome: result, skipped, question, title, node, detail, advice }, shown) {
+    const outcome = skipped || question ? "unknown" : result;
     const summary = [capitalize(title), node && ` (${node})`, el("span.unseen", null, `: ${outcome}`)];
     return el("li", { "data-key": `${name} ${node}` }, create_icon(outcome), el("div", null, summary,
         el("p.detail", null, detail), outcome !== "ok" && advice && el("p.advice", null, render_advice(advice, shown))));
@@ -32,7 +32,7 @@ function render_check({ name, outcome: result, skipped, title, node, detail, adv
 // Lists the last result of each check. Only the headline says whether a server is ready.
 export function render_checks(shown) {
     const checks = shown.group.readiness?.checks ?? [];
-    const passed = checks.filter(check => check.outcome === "ok" && !check.skipped);
+    const passed = checks.filter(check => check.outcome === "ok" && !check.skipped && !check.question);
     const render_list = list => el("ul.why", null, list.map(check => render_check(check, shown)));
     return [
         render_list(checks.filter(check => !passed.includes(check))),

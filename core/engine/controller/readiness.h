@@ -36,12 +36,13 @@ struct readiness_item {       /* the result of a readiness check for one node or
     bool asked;               /* the check has run; otherwise the outcome fields are unset */
     bool busy;                /* the check is running now */
     bool skipped;             /* the check had nothing to go by; its outcome is GROUP_OK */
+    bool is_question;         /* it has a finding that bars nothing; likewise */
     enum group_outcome outcome;
     int64_t since_ms; /* when the check's outcome last changed (monotonic) */
     int64_t at_ms;    /* when the check last completed */
     int64_t ends_ms;  /* wall time at which the first certificate expires; 0: none */
     char detail[GROUP_TEXT_MAX];
-    char advice[READINESS_ADVICE_MAX]; /* "" if the check passed or has no advice */
+    char advice[READINESS_ADVICE_MAX]; /* "" if the check has no finding or no advice */
 };
 
 enum readiness_fact {

@@ -30,6 +30,7 @@ static const struct {
     {"optional-resource", "an optional resource has failed", false},
     {"clock", "the clock is wrong", true},
     {"local-data", "it can't fail over: its data is not shared", false},
+    {"data-question", "a question about its data", false},
     {"mail-blocked", "queued mail is stuck", true},
     {"mail-stranded", "queued mail waits", true},
     {"certificate", "a certificate needs attention", false},

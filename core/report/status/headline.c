@@ -155,7 +155,9 @@ void headline_compute(const json_t *group, struct headline *headline)
     if (headline->level != HEADLINE_OK) {
         bool ends_by_itself = headline->busy && headline->level == HEADLINE_WARNING;
 
-        if (member_equals(worst, "code", "dependent-units")) { /* It says nothing of a failover. */
+        /* These say nothing of the standbys. */
+        if (member_equals(worst, "code", "dependent-units") ||
+            member_equals(worst, "code", "data-question")) {
             add_standbys(group, headline);
         }
         APPEND(headline->text, "%s", get_string(worst, "cause"));

@@ -101,6 +101,7 @@ json_t *problem_list(const json_t *group)
         problem_find_mail(group, problems);
         problem_find_optional(group, problems);
         problem_find_risks(group, problems);
+        problem_find_questions(group, problems);
     }
     return problems;
 }

@@ -59,6 +59,28 @@ void problem_find_local_data(const json_t *group, json_t *problems)
     }
 }
 
+void problem_find_questions(const json_t *group, json_t *problems)
+{
+    const json_t *check;
+    size_t i;
+
+    EACH_CHECK(group, i, check)
+    {
+        if (member_is_true(check, "question")) {
+            struct problem problem = {
+                .code = "data-question",
+                .subject = get_string(check, "node"),
+                .item = get_string(check, "name")};
+
+            APPEND(
+                problem.cause, "A question, which prevents no failover: %s.",
+                get_string(check, "detail"));
+            APPEND(problem.advice, "If that matters: %s", get_string(check, "advice"));
+            problem_add(problems, &problem);
+        }
+    }
+}
+
 void problem_find_unobserved(const json_t *group, json_t *problems)
 {
     struct problem problem = {.code = "unobserved", .severity = PROBLEM_ADVICE};

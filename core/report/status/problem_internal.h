@@ -41,6 +41,7 @@ void problem_find_stop(const json_t *group, json_t *problems);
 bool problem_find_drill(const json_t *group, json_t *problems); /* true: it excuses the outage */
 void problem_find_pause(const json_t *group, json_t *problems);
 void problem_find_local_data(const json_t *group, json_t *problems);
+void problem_find_questions(const json_t *group, json_t *problems);
 void problem_find_active_findings(const json_t *group, json_t *problems);
 void problem_find_unobserved(const json_t *group, json_t *problems);
 void problem_find_lost_standbys(const json_t *group, json_t *problems);

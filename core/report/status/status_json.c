@@ -903,6 +903,9 @@ static json_t *check_to_json(
     if (item->skipped) {
         set_boolean(object, "skipped", true);
     }
+    if (item->is_question) {
+        set_boolean(object, "question", true);
+    }
     set_member(object, "advice", status_json_text(item->advice));
     set_member(object, "since", item->asked ? time_to_json(world, item->since_ms) : json_null());
     if (item->asked) {

@@ -142,7 +142,7 @@ bool sim_find_restarted(
 }
 
 /* The text of one of Baton's own scripts may match by chance, so of the commands that the model
- * answers, only the queries about a service are replaced. */
+ * answers, only the queries about a service are replaced, and that of its open files by name. */
 static void attach_command(
     const struct sim *sim, struct event *event, const struct world_request *request)
 {
@@ -161,6 +161,10 @@ static void attach_command(
         event->stub = find_stub(
             sim, SIM_STUB_URL, sim_request_find_node(sim, event->to, host),
             request->u.exec.argv[5]);
+    } else if (query != nullptr && strcmp(query, "local_files") == 0) {
+        const struct sim_stub *stub = find_stub(sim, SIM_STUB_COMMAND, event->node, query);
+
+        event->stub = stub != nullptr && strcmp(stub->match, query) == 0 ? stub : nullptr;
     }
 }
 

@@ -340,7 +340,7 @@ restart:*)
     # status.sh takes this command for a job, for which Baton waits. A container of `compose run` is left alone.
     find_containers
     running=$(inspect_containers | awk '/^(False)?:running / { sub("^/", "", $5); print $5 }')
-    "$runtime" restart $running >/dev/null
+    "$runtime" restart $running >/dev/null && echo "restarted $ids"
     ;;
 explain:*)
     find_containers

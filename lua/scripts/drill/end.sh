@@ -1,8 +1,8 @@
 # shellcheck shell=sh
 # Follows linux/limit.sh.
-# Ends the tracer in the unit $1, and runs the perl program $2 on its log. $3 to $9 are that program's variables.
-export STORAGE="$3" ACCEPTED="$4" WORDS="$5" HAS_CONTAINERS="$6" HARMLESS_WRITES="$7" CUT_PATHS="$8" LIMIT_FUNCTION TIMED_OUT
-export OPTIONAL="${9:-}"
+# Ends the tracer in the unit $1, and runs the perl program $2 on its log. The others are that program's variables.
+export STORAGE="$3" ACCEPTED="$4" WORDS="$5" HAS_CONTAINERS="$6" HARMLESS_WRITES="$7" PATH_FILTERS="$8" LIMIT_FUNCTION TIMED_OUT
+export CONTAINERS="$9" OPTIONAL="${10:-}"
 systemctl kill --signal=USR1 -- "$1" || exit
 for _ in $(seq 300); do
     last=$(tail -n 1 "/run/$1/log") || exit

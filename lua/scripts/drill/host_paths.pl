@@ -1,6 +1,6 @@
 # Follows paths.pl. Finds what the service keeps under the host's name in the directories $STORAGE. fanotify can't be used
 # on a share, so they are searched, except for Maildirs and accepted paths. $WORDS has the names of the group, its units
-# and its other nodes.
+# and its other nodes. A "host" path is the service's. A "namesake" may be that of a backup job, for example.
 
 my $SEARCH_S = $ENV{SEARCH_SECONDS} // 25;
 my $HANG_S = $SEARCH_S + 10;
@@ -48,7 +48,7 @@ sub is_maildir { 3 == grep { /^(cur|new|tmp)\z/ } @_ }
 sub is_data { -f _ && -s _ && !($_[0] =~ /\bpid$/ && -s _ <= 11) }
 
 # A backup job may name its files after the host too. A file server may have mapped the service's account to nobody.
-my %is_account;
+my (%is_account, %is_own);
 sub may_be_written_by_service {
     my ($mode, $owner) = @_;
     return !%is_account || $is_account{0} || $is_account{$owner} || $owner == $NOBODY || $mode & 022;
@@ -84,6 +84,7 @@ sub search_storage {
                 $start ? unshift @queue, $item : push @queue, $item;
             } elsif ($start && is_data($path) && $facts[9] >= $since - $CLOCK_SKEW_S) {
                 $found{$start} = $path if may_be_written_by_service(@facts[2, 4]);
+                $is_own{$path} = $facts[4] != 0 && $is_account{$facts[4]};
             }
         }
     }
@@ -115,16 +116,16 @@ sub print_host_paths {
     my @named = map { cut_at_name($_, @storage) } resolve(keys %{$lines->{named} // {}});
     my @existing = grep { lstat($_) ? -d _ || is_data($_) : $!{EACCES} } @stored, @named;
     my ($searched, $gaps) = search_storage($since, @storage);
-    my %is_printed;
-    for my $path (map { cut_at_name($_, @storage) } @existing, @$searched) {
-        next if $is_printed{$path}++;
+    my %kinds = map { $_ => 'namesake' } map { cut_at_name($_, @storage) } @$searched;
+    $kinds{$_} = 'host' for map { cut_at_name($_, @storage) } @existing, grep { $is_own{$_} } @$searched;
+    for my $path (keys %kinds) {
         my $shown = get_public($path);
-        print "host $shown\0" if $shown eq $path || !is_accepted($path);
+        print "$kinds{$path} $shown\0" if $shown eq $path || !is_accepted($path);
     }
     print "lost $_\0" for @$gaps;
 }
 
-# Returns references to the paths and to the gaps. $lines has the tracer's lines about the service, by their kind.
+# Returns references to the two kinds of paths, and to the gaps. $lines has the tracer's lines about the service, by their kind.
 sub find_host_paths {
     my ($since, $lines) = @_;
     %is_account = %{$lines->{account} // {}};
@@ -146,6 +147,6 @@ sub find_host_paths {
     };
     alarm 0;
     kill 'KILL', $child;
-    return [], ['the share or disk has not answered in time'] if pop(@results) ne 'end';
-    return [map { /^host (.*)/s } @results], [map { /^lost (.*)/s } @results];
+    return [], [], ['the share or disk has not answered in time'] if pop(@results) ne 'end';
+    return map { my $kind = $_; [map { /^$kind (.*)/s } @results] } qw(host namesake lost);
 }

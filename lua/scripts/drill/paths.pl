@@ -12,20 +12,28 @@ sub list_ancestors {
 my %is_accepted = map { $_ => 1 } split /\n/, $ENV{ACCEPTED};
 sub is_accepted { grep { $is_accepted{$_} } $_[0], list_ancestors($_[0]) }
 
-# Returns as much of each path as may be shown. $CUT_PATHS is the text of linux/cut_paths.sh.
-sub cut_paths {
-    return if !@_;
+# Returns the output of a shell function for the paths. $PATH_FILTERS has the functions of linux/cut_paths.sh and
+# linux/temporary_paths.sh.
+sub filter_paths {
+    my ($function, $argument, @paths) = @_;
+    return if !@paths;
     my $child = open(my $reader, '-|') // die "fork: $!\n";
     if (!$child) {
-        open my $writer, '|-', 'sh', '-c', "$ENV{CUT_PATHS}\ncut_paths directory" or die "sh: $!\n";
-        print $writer tr/\1\n/?\1/r, "\n" for @_;
+        open my $writer, '|-', 'sh', '-c', "$ENV{PATH_FILTERS}\n$function \"\$1\"", 'sh', $argument or die "sh: $!\n";
+        print $writer tr/\1\n/?\1/r, "\n" for @paths;
         close $writer;
         exit;
     }
     local $/ = "\n";
-    chomp(my @shown = <$reader>);
+    chomp(my @lines = <$reader>);
+    return map { tr/\1/\n/r } @lines;
+}
+
+# Returns as much of each path as may be shown.
+sub cut_paths {
+    my @shown = filter_paths('cut_paths', 'directory', @_);
     @shown == @_ or die "can't tell which paths may be shown\n";
-    return map { tr/\1/\n/r } @shown;
+    return @shown;
 }
 
 # Returns one path as by cut_paths, without a final slash.

@@ -2,12 +2,13 @@
 #
 #   read PATH     a file or listed directory; DIR/ stands for the files in DIR, and DIR/** for all below it
 #   write PATH    a local file that holds data; DIR/ stands for several in or below DIR
-#   optional UNIT,… read|write PATH   only those of the units in $OPTIONAL have used the files of that line
-#   host PATH     see host_paths.pl
+#   reread PATH   a file in a temporary place that the service has read again after its restart; one of each directory
+#   optional NAME,… read|write PATH   only those of the units and resources in $OPTIONAL have used the files of that line
+#   host PATH     see host_paths.pl; likewise namesake PATH
 #   user UNIT     another unit that has used a disk of the group
 #   lost REASON   the result is incomplete
 #
-# $HAS_CONTAINERS is set if the service has containers besides its units.
+# $HAS_CONTAINERS is set if the service has containers besides its units. $CONTAINERS has "ID=RESOURCE" for each of them.
 
 my ($READS_MAX, $WRITES_MAX) = (500, 100); # Lua saves and judges so many within its budget of instructions.
 my $BYTES_MAX = 96 << 10;                  # of the reads, and of the writes
@@ -84,11 +85,36 @@ sub is_in_memory {
     return $point && $type_at{$point} eq 'tmpfs' && (stat $point)[0] != (stat '/')[0];
 }
 
-sub list_data {
+my %is_temporary;
+
+sub note_temporary {
+    my %paths = map { %{$_ // {}} } map { @$_{qw(read write layer kept)} } $own, $log{'?'} // ();
+    my $units = join ' ', list($own->{service});
+    $is_temporary{$_} = 1 for filter_paths('select_temporary', $units, keys %paths, @_);
+}
+
+sub list_written {
     my ($lines) = @_;
     my @files = grep { lstat && -f _ } list($lines->{write}), find_linked($lines->{linked} // {});
     push @files, grep { $lines->{layer}{$_} > $lines->{gone}{$_} } list($lines->{layer});
     return grep { !$own->{output}{$_} && !is_in_memory($_) } @files;
+}
+
+# The tracer sees the reads of a file only after a write before the restart. Of other files, the times tell.
+sub select_read_since {
+    my ($began, @files) = @_;
+    return grep {
+        my $is_read = (lstat)[8] >= $began;
+        my $stat;
+        my $born = $is_read && open($stat, '-|', 'stat', '-c', '%W', '--', $_) ? <$stat> : 0;
+        $born > 0 && $born < $began;
+    } @files;
+}
+
+# Returns one of the temporary files in each directory, as it may be shown.
+sub summarize_rereads {
+    my %files = map { get_parent($_) => $_ } grep { $is_temporary{$_} && !is_accepted($_) && lstat && -s _ } sort @_;
+    return cut_paths(sort values %files);
 }
 
 # Replaces the entries of each deepest directory that has more than $limit by what $merge returns for it, if anything.
@@ -192,8 +218,9 @@ sub get_read_entry {
 # What an unidentified process has used is a gap, unless it is known already, or other processes use it too.
 sub check_unidentified {
     my $lines = $log{'?'} // return;
-    my @paths = (list_data($lines), grep { !$own->{read}{$_} } list_reads($lines));
-    my ($path) = grep { !$own->{foreign}{$_} && !is_in_data_place($_) && !is_accepted($_) } @paths or return;
+    my @paths = (list_written($lines), grep { !$own->{read}{$_} } list_reads($lines));
+    @paths = grep { !$is_temporary{$_} && !is_accepted($_) } @paths;
+    my ($path) = grep { !$own->{foreign}{$_} && !is_in_data_place($_) } @paths or return;
     push @gaps, 'a process ended before the tracer could identify it, and has used ' . get_public($path);
 }
 
@@ -203,7 +230,7 @@ sub print_lines {
     print "$kind ", tr/\0-\37/?/r, "\n" for grep { !$is_printed{$_}++ && keys %is_printed <= $limit } @subjects;
 }
 
-# Prints the entries that only optional units have used. A file whose user is not known counts for the others.
+# Prints the entries that only optional resources have used. A file whose user is not known counts for the others.
 sub print_optional {
     my ($kind, $entries, @files) = @_;
     my (%service_of, %users, %entry_users);
@@ -215,6 +242,15 @@ sub print_optional {
     for my $line (list($own->{by})) {
         my ($member, $path) = split / /, $line, 2;
         $users{$path}{$_} = 1 for list($service_of{$member});
+    }
+    my %resource_of = map { split /=/ } split ' ', $ENV{CONTAINERS} // '';
+    my @runtime_users = map { list($users{$_}) } list($own->{runtime});
+    for my $container (list($own->{restarted})) {
+        my @resources = map { $resource_of{$_} } grep { index($container, $_) == 0 } keys %resource_of;
+        my @owners = map { $is_optional{$_} ? $_ : '' } @resources ? @resources : @runtime_users;
+        for my $path (map { list($log{$container}{$_}) } qw(read write layer)) {
+            $users{$path}{$_} = 1 for @owners ? @owners : '';
+        }
     }
     my %is_entry = map { $_ => 1 } @$entries;
     for my $path (@files) {
@@ -230,24 +266,30 @@ my ($began) = list($own->{end}) or push @gaps, 'the tracer has not finished in t
 adopt_containers();
 unshift @gaps, list($own->{lost});
 check_calibration();
-my @data = (list_data($own), grep { lstat && -s _ } list($own->{kept}));
+my @written = list_written($own);
+note_temporary(@written);
+my @data = grep { !$is_temporary{$_} } @written;
 note_places(@data);
-for my $path (@data, grep { lstat } list($own->{scratch}), list($own->{output})) {
+for my $path (@written, grep { lstat } list($own->{scratch}), list($own->{output})) {
     $has_written_below{$_} = 1 for list_ancestors($path);
 }
 my @read = list_reads($own);
+my @reread = (@read, list($own->{kept}), select_read_since($began, grep { $is_temporary{$_} } @written));
+@read = grep { !$is_temporary{$_} } @read;
 my %reads = map { get_read_entry($_) => 1 } @read;
 my @read_entries = shrink($READS_MAX, \&merge_reads, keys %reads);
 my @write_entries = summarize_writes(@data);
 print_lines('read', $READS_MAX, @read_entries);
 print_lines('write', $WRITES_MAX, @write_entries);
+print_lines('reread', $OTHERS_MAX, summarize_rereads(@reread));
 print_optional('read', \@read_entries, @read);
 print_optional('write', \@write_entries, @data);
 print_lines('user', $OTHERS_MAX, list($own->{user}));
 check_unidentified();
 if ($began && $ENV{STORAGE}) {
-    my ($host_paths, $host_gaps) = find_host_paths($began, $own);
+    my ($host_paths, $namesakes, $host_gaps) = find_host_paths($began, $own);
     print_lines('host', $OTHERS_MAX, sort @$host_paths);
+    print_lines('namesake', $OTHERS_MAX, sort @$namesakes);
     push @gaps, @$host_gaps;
 }
 print_lines('lost', $OTHERS_MAX, @gaps);

@@ -5,12 +5,12 @@
 #   write PATH       a file with content that was open for writing, under each name that it has had since
 #   layer PATH       the same in a container's own file system, which may be removed with the container
 #   gone PATH        that file was deleted from a container
-#   kept PATH        a file in /tmp or /var/tmp that the service wrote before its restart, and has read since
+#   kept PATH        a local file that the service wrote before its restart, and has read since
 #   scratch PATH     a file that was open for writing, but was empty or a PID file
 #   output PATH      the stdout or stderr of a process that runs in the end
 #   linked INODE DIR a written file that has lost its name in DIR, but has another
 #   stored PATH      a written file on the share or a disk, whose path contains the host's name
-#   by UNIT PATH     the unit that has read or written that file; only if $OPTIONAL is set
+#   by UNIT PATH     the unit that has read or written that file, or run that runtime; only if $OPTIONAL is set
 #   user UNIT        another unit that has opened a file on a disk of the group
 #   started UNIT     a new process of the unit has opened a file
 #   runtime NAME     the units have run Docker or Podman
@@ -43,7 +43,7 @@ my $LINES_MAX = 500_000;                              # for the units, and for e
 my $BACKLOG_S_MAX = 30;                               # limits the memory of the kernel's queue
 my $LIFE_S = 40;                                      # after the start or a SIGHUP: a drill may end without a word
 my $BATON = qr/^(sshd?|batond?|baton-.*|user)[@.]/;   # Baton's own probes run in these units
-my $TEMPORARY = qr{^(/var)?/tmp/(?!hsperfdata_)};     # Each JVM reads the statistics that the others keep there.
+my $JVM_FILE = qr{/tmp/hsperfdata_};                  # Each JVM reads the statistics that the others keep there.
 my $CLIENTS = qr/^(docker|podman)(-compose)?$/;
 my $RUNTIMES = qr/$CLIENTS|^(conmon|crun|runc|runc:.*|netavark|aardvark-dns)$/;
 
@@ -350,7 +350,7 @@ sub check_held {
 sub record_write {
     my ($file, $process) = @_;
     my $inode = get_inode(stat $file);
-    if ($first_processes{$process->{pid}} && get_view($file) =~ $TEMPORARY) {
+    if ($first_processes{$process->{pid}} && !is_below(get_view($file), @moving)) {
         syscall $init + 1, fileno $events, $ADD_FILE, $ACCESS, fileno $file, 0;
     }
     my $entry = { %{$held{$inode} // {}}, file => $file, process => $process, order => ++$held_count };
@@ -379,12 +379,12 @@ sub record_read {
     report_use('read', $_, $process) for $path, grep { $_ !~ $HARMLESS_READS } @$links;
 }
 
-# A temporary file holds data if it outlasts a restart, and the new process reads it. A log is only appended to.
+# A temporary file may hold data if it outlasts a restart, and the new process reads it. A log is only appended to.
 sub record_kept {
     my ($file, $view, $process) = @_;
-    return if $first_processes{$process->{pid}} || $view !~ $TEMPORARY || is_pid_file($file, $view);
+    return if $first_processes{$process->{pid}} || $view =~ $JVM_FILE || is_pid_file($file, $view);
     my ($path) = locate($file, $view, $process->{pid});
-    report_use('kept', $path, $process) if $path && !is_below($path, @moving);
+    report('kept', $path, $process->{source}) if $path && !is_below($path, @moving);
 }
 
 sub record_foreign {
@@ -407,7 +407,7 @@ sub record_event {
     return record_foreign($view, $process) if !defined $process->{source};
     if ($process->{member}) {
         report('started', $process->{member}) if !$first_processes{$pid};
-        report('runtime', $process->{name}) if $process->{name} =~ $CLIENTS;
+        report_use('runtime', $process->{name}, $process) if $process->{name} =~ $CLIENTS;
     }
     return if $process->{name} =~ $RUNTIMES;
     record_read($file, $view, $process) if $mask & $OPEN;

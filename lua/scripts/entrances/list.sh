@@ -38,15 +38,10 @@ list_homes() {
     done | grep . | sort -u | while read -r user; do getent passwd "$user"; done | cut -d : -f 6 | grep '^/home/.'
 } 2>/dev/null
 
-list_open_paths() {
-    for pid in $pids; do
-        printf '%s\n' "/proc/$pid/fd" "/proc/$pid/cwd"
-    done | xargs -r sh -c 'find "$@" -lname "/*" ! -lname "*[[:cntrl:]]*" -printf "open\t%l\n"' sh
-} 2>/dev/null
-
 {
     printf '%s\n' "$mounts"
-    list_open_paths
+    # shellcheck disable=SC2086  # a list
+    list_open_paths $pids
     search 5 /var
     # shellcheck disable=SC2046  # a list
     search 4 /etc $(realpath -m /srv /opt /data /usr/local)

@@ -2,7 +2,8 @@
 # shellcheck disable=SC2030,SC2031,SC2154  # follows common.sh, linux/mounts.sh and linux/cut_paths.sh
 # Prints "shared" or "local", the setting and the directory, with tabs between, for the places where Postfix and Dovecot
 # keep mail; or "unknown" if Dovecot stores mail in a place that no file names. $1 is the share. `baton new` runs this
-# script too, also with an empty $1 or $dovecot_config.
+# script too, also with an empty $1 or $dovecot_config. A fourth field "unread" marks a Maildir in a local home that no
+# client has opened, such as one that only mail from cron has made.
 share=${1:+$(realpath -m -- "$1")}
 HOMES_MAX=200
 is_mount_point "$share"
@@ -34,15 +35,20 @@ is_shared() { # PATH
     [ "$(stat -c %d "$place")" = "$share_device" ] && [ "$mount_target" != / ]
 }
 
-# print_place SETTING PATH [drop]: a path that a table lists may be secret, and is given with "drop".
+# print_place SETTING PATH [keep|drop [MARK]]: a path that a table lists may be secret, and is given with "drop".
 print_place() {
     if is_shared "${2%%%*}"; then
         printf 'shared\t%s\t%s\n' "$1" "$share"
     else
         shown=$(printf '%s\n' "$2" | cut_paths "${3:-keep}")
         shown=${shown%/}
-        printf 'local\t%s\t%s\n' "$1" "${shown:-/}"
+        printf 'local\t%s\t%s%s\n' "$1" "${shown:-/}" "${4:+$(printf '\t')$4}"
     fi
+}
+
+# A client's first visit moves the mail from new to cur.
+is_unread_maildir() {
+    [ -d "$1/new" ] && [ -z "$(find -H "$1/cur" -mindepth 1 -print -quit 2>/dev/null)" ]
 }
 
 # print_homes SETTING SUFFIX [optional]: for the system's users. An administrator who has no mailbox may have a local
@@ -53,7 +59,7 @@ print_homes() {
     for home in $homes; do
         if [ -e "$home/$2" ] || is_shared "$home"; then
             has_mailbox=true
-            print_place "$1" "$home/$2"
+            print_place "$1" "$home/$2" keep "$(! is_unread_maildir "$home/$2" || echo unread)"
         fi
     done
     if [ -z "$homes" ] || $has_mailbox; then

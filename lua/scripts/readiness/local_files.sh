@@ -1,7 +1,11 @@
 # shellcheck shell=sh
-# Follows processes.sh, linux/mounts.sh, linux/cut_paths.sh and bind_zones.sh.
-# Prints the first files that the services $1 have open for writing, and their queues and dynamic zones, if those stay on
-# this server. The first line is "hidden" if one of them lies below a mount point. Only with $5 is there a mail server.
+# Follows processes.sh, linux/mounts.sh, linux/cut_paths.sh, linux/temporary_paths.sh and bind_zones.sh.
+# Prints the first files of the services $1 that stay on this server:
+#
+#   hidden              first, if one of them lies below a mount point
+#   configured PATH     a dynamic zone, or a queue. Only with $5 is there a mail server
+#   open NUMBER PATH    a file that is open for writing, and not temporary. NUMBER is a checksum of its whole path
+#
 # The lines of $2 are the directories that move with the service, and those of $3 further paths to leave out, as are
 # those that match the expression $4. Exits with 3 if the services have no process, or this user can't see their files.
 
@@ -126,11 +130,10 @@ END
     return 1
 }
 
-# Filters lines of "LINK PATH": prints the paths of queues and zones, and of regular files that hold more than a PID.
+# Filters lines of "LINK PATH": prints the paths of the regular files that hold more than a PID.
 list_data_files() {
     while IFS= read -r line; do
         link=${line%% *}
-        case $link in */cwd:*) printf '%s\n' "${line#* }" && continue ;; esac
         if [ ! -f "$link" ] || [ ! -s "$link" ] || is_on_share "$link" "${line#* }"; then
             continue
         fi
@@ -163,4 +166,14 @@ found=$(
 if [ -n "$(printf '%s\n' "$found" | select_hidden | head -n 100 | pin_files | drop_known_paths | select_hidden)" ]; then
     echo hidden
 fi
-printf '%s\n' "$found" | grep '^/' | list_data_files | head -n 100 | cut_paths directory | uniq
+printf '%s\n' "$found" | sed -n 's,^/[^ ]*/cwd:[^ ]* ,,p' | head -n 100 | cut_paths directory | uniq | sed 's/^/configured /'
+files=$(printf '%s\n' "$found" | grep '^/[^ ]*/fd/' | list_data_files)
+[ -n "$files" ] || exit 0
+temporary=$(printf '%s\n' "$files" | select_temporary "$(list_members "$1")")
+files=$(printf '%s\n' "$temporary" '-' "$files" |
+    awk '$0 == "-" { has_all = 1; next } !has_all { is_temporary[$0] } !($0 in is_temporary) && ++count <= 100')
+[ -n "$files" ] || exit 0
+{
+    printf '%s\n' "$files" | while IFS= read -r file; do printf %s "$file" | cksum; done
+    printf '%s\n' "$files" | cut_paths directory
+} | awk '!/^\// { sum[NR] = $1; next } { print "open", sum[++count], $0 }'

@@ -24,10 +24,17 @@ find_own_units() {
 # True for a unit that somebody has started with systemd-run.
 is_transient() { [ "$(systemctl show --value -p Transient -- "$1")" = yes ]; }
 
-# print_writers DIRECTORY: prints the services that have a file open for writing there, and that no group guards.
+# print_writers DIRECTORY "UNIT…": prints the services that have a file open for writing there, or are listed and still
+# run, and that no group guards.
 print_writers() {
     users=$(printf '%s\n' "$1" | list_data_users) || exit 1
-    for unit in $(printf '%s\n' "$users" | sed -n 's/^writes \([^ ]*\.service\) .*/\1/p'); do
+    writers=$(printf '%s\n' "$users" | sed -n 's/^writes \([^ ]*\.service\) .*/\1/p')
+    for unit in ${2:-}; do
+        if systemctl is-active --quiet -- "$unit"; then
+            writers="$writers $unit"
+        fi
+    done
+    for unit in $(printf '%s\n' $writers | sort -u); do
         if ! { is_in "$unit" "$own" || is_infrastructure "$unit" || find_guard "$unit" || is_job "$unit" ||
             is_transient "$unit"; }; then
             printf '%s\n' "$unit"

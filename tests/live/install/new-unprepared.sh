@@ -52,7 +52,7 @@ check "a prepared pair is ready" said squid 'squid is ready for a failover'
 check "... without a finding" not grep '^warning' "$LAB_DIR/wizard.squid"
 check "... but each server has its own data" said squid 'each server keeps its own data'
 check "... and the status misses a fence" shows squid 'a dead server needs a person'
-check "the local database is named" said slapd "can't fail over: .*/var/lib/ldap/data.mdb"
+check "the local database is named" said slapd "can't fail over safely yet: .*/var/lib/ldap"
 check "the missing zone is named, but not the backup" said named '^warning: server02: /etc/bind/db.shop is only on server01 [(]'
 check "a client is to test UDP" said named "$LAB_NET.${HOST[named]} on UDP port 53"
 check "the listener on the server's address is named" said mosquitto '^warning: .*port 1883 .*not at the floating address'

@@ -46,13 +46,13 @@ end_processes() {
 trap 'end_processes; rmdir "$CGROUP"' EXIT
 
 export LOG=/run/log SHARES=/srv/share DISKS=/srv/disk STORAGE=$'/srv/share\n/srv/disk'
-CUT_PATHS=$(</scripts/linux/cut_paths.sh)
-export CUT_PATHS HARMLESS_READS='^/(usr|lib[^/]*|s?bin)/|^/opt/sh$|/harmless$|^/etc/passwd' HARMLESS_WRITES='^/(dev|proc|run|tmp|var/log)/'
+PATH_FILTERS=$(cat /scripts/linux/{cut,temporary}_paths.sh)
+export PATH_FILTERS HARMLESS_READS='^/(usr|lib[^/]*|s?bin)/|^/opt/sh$|/harmless$|^/etc/passwd' HARMLESS_WRITES='^/(dev|proc|run|tmp|var/log)/'
 
 begin() { # TITLE
     end_processes
     title=$1
-    export UNITS=shop.service ACCEPTED='' WORDS='' HAS_CONTAINERS=''
+    export UNITS=shop.service ACCEPTED='' WORDS='' HAS_CONTAINERS='' CONTAINERS='' OPTIONAL=''
     hostname server01
     [ -d /scripts/drill ] && find /srv /var /opt /tmp -xdev -mindepth 1 -delete || exit 2 # only in the test's own root
     mkdir -p /srv/{share,disk} /var/{lib/shop,log} /opt/shop && cd /var/lib/shop || exit 2
@@ -126,15 +126,28 @@ run ': >empty; echo x >deleted; sleep 0.1; rm deleted; echo 4711 >shop.pid; echo
 expect ''
 end_processes && umount /opt/memory
 
-begin 'a temporary file is data if the restarted service reads it'
-mkdir -p /tmp/{store,hsperfdata_shop} /var/tmp
+begin 'a temporary file is a question if the restarted service reads it'
+mkdir -p /tmp/{store,hsperfdata_shop} /var/tmp && chmod 1777 /tmp /var/tmp
 run 'exec 3>/tmp/store/db 4>/tmp/shop.log 5>/tmp/shop.pid 6>/tmp/hsperfdata_shop/1 7>/var/tmp/db.new 8>/opt/last
     for n in {3..8}; do echo 12 >&$n; done'
 trace
 stop shop.service && await_line /opt/last && rm /opt/last && mv /var/tmp/db{.new,}
 run 'echo x >>/tmp/shop.log; echo x >/tmp/new; for file in /tmp/{store/db,shop.pid,hsperfdata_shop/1,new} /var/tmp/db; do
     read -r <$file; done'
-expect 'write '{/tmp/store/db,/var/tmp/db}
+expect 'reread '{/tmp/store/db,/var/tmp/db}
+
+begin 'a declared place holds no data, and is not compared'
+mkdir -m 1733 /var/lib/{sessions,scratch,counter} && mkdir -p /var/{spool,lib/tagged} && mkdir -m 1777 /var/spool/jobs
+echo 'Signature: 8a477f597d28d172789f06886806bc55' >/var/lib/tagged/CACHEDIR.TAG
+store /var/lib/{tagged/page,counter/value,scratch/log} && sleep 1
+run 'exec 3>/var/lib/sessions/sess_visitor 4>/opt/last; echo x >&3; echo x >&4'
+trace
+stop shop.service && await_line /opt/last && rm /opt/last
+run 'for file in /var/lib/{sessions/sess_visitor,tagged/page,counter/value}; do read -r <$file; done
+    echo x >>/var/lib/scratch/log; store /var/lib/{counter/value,scratch/new} /var/spool/jobs/a'
+expected=('reread /var/lib/'{sessions/,tagged/page} 'write /var/spool/jobs/a')
+[ "$(stat -c %W /var/lib/counter/value)" = 0 ] || expected+=('reread /var/lib/counter/')
+expect "${expected[@]}"
 
 begin 'short-lived processes and exits count or are a gap, beside a busy stranger'
 mkdir /opt/busy /var/lib/short{1..20} && cp /usr/bin/sh /opt/sh && echo x | tee /opt/busy/{1..200} >/dev/null
@@ -162,7 +175,7 @@ expect 'lost a process ended before the tracer could identify it, and has used /
 
 begin 'a file counts at its real place, and a private directory hides its names'
 mkdir -p own /opt/{admin,view,bound,jail} /srv/disk/{a,b} && mkdir -m 750 /var/lib/secret /var/lib/accepted
-mkdir -m 1733 /var/lib/sessions
+mkdir -m 733 /var/lib/sessions
 echo x | tee /opt/shop/notes /opt/admin/notes >/dev/null
 mount --bind /srv/disk/b /opt/bound
 ACCEPTED=/var/lib/accepted/cache
@@ -184,6 +197,21 @@ run '/tmp/docker -c ": </etc/passwd; until grep -q ^runtime $LOG; do sleep 0.02;
 run_in docker-03.scope 'echo x >new'
 run_in docker-04.scope 'echo x >/opt/job' && await_line /opt/job && stop docker-04.scope
 expect 'write /var/lib/shop/'{old,new}
+
+begin "an optional container's files are its own"
+HAS_CONTAINERS=yes UNITS='' OPTIONAL=gallery CONTAINERS='01=store 02=gallery'
+trace
+run_in docker-01.scope 'store db both'
+run_in docker-02.scope 'store /opt/shop/pictures both'
+expect 'write '{/var/lib/shop/{db,both},/opt/shop/pictures} 'optional gallery write /opt/shop/pictures'
+
+begin '... as are those of a container that an optional unit starts'
+cp /usr/bin/sh /tmp/docker
+OPTIONAL=shop.service
+trace
+run '/tmp/docker -c ": </etc/passwd; until grep -q ^runtime $LOG; do sleep 0.02; done"'
+run_in docker-03.scope 'store new'
+expect 'write /var/lib/shop/new' 'optional shop.service write /var/lib/shop/new'
 
 begin "a container's own file system is traced from its mount, and after its removal"
 mkdir -p /opt/{image/{usr,etc,data,tmp,conf,old},merged,upper,work} && cp -P /{bin,lib,lib64} /opt/image/ 2>/dev/null
@@ -228,7 +256,7 @@ echo x >/srv/disk/old-server01/a && touch -d '1 hour ago' /srv/disk/old-server01
 trace
 run 'store /srv/share/mq/rabbit@server01/store/a /srv/disk/{server01-bin.01,server011/a,server01.pid} \
     /srv/disk/{new/1700000000.M1P2.server01,.baton-server01,secret/server01}'
-expect 'host /srv/'{share/mq/rabbit@server01,disk/server01-bin.01,disk/secret}
+expect 'namesake /srv/share/mq/rabbit@server01' 'host /srv/disk/'{server01-bin.01,secret}
 end_processes && umount /srv/share
 
 begin "a file that another account has named after the host is not the service's"
@@ -305,12 +333,15 @@ run 'exec 3>000003.log 4>empty 5>shop.pid 6>/opt/memory/a 7>/var/lib/secret/name
     for n in 3 5 6 7 8 9; do echo 12 >&$n; done; rm deleted'
 run 'mkfifo /run/ready; unshare -m sh -c "mount --bind /srv/disk/a /opt/view; mount --bind own /opt/jail
     exec 3>/opt/view/db 4>/opt/jail/db; echo x >&3; echo x >&4; echo >/run/ready; exec sleep infinity" & read -r </run/ready'
-list_local_files() {
-    sh -c 'list_processes() { cat "$1"; }; . /scripts/linux/mounts.sh; . /scripts/linux/cut_paths.sh
+print_local_files() {
+    sh -c 'list_processes() { cat "$1"; }; list_members() { :; }; . /scripts/linux/mounts.sh; eval "$PATH_FILTERS"
         . /scripts/readiness/bind_zones.sh; . /scripts/readiness/local_files.sh' sh \
         "$CGROUP/shop.service/cgroup.procs" "$STORAGE" "$ACCEPTED" "$HARMLESS_WRITES|^/var/spool/cache/" "${IS_MAIL_SERVER-yes}" || echo failed
 }
-compare "$(list_local_files)" /var/lib/{shop/{000003.log,own/db},secret/,sessions/}
+list_local_files() { print_local_files | sed 's,^[a-z0-9 ]* /,/,'; }
+describe_open() { echo "open $(printf %s "$1" | cksum | cut -d ' ' -f 1) ${2:-$1}"; } # PATH [SHOWN]
+compare "$(print_local_files)" "$(describe_open "$PWD/000003.log")" "$(describe_open "$PWD/own/db")" \
+    "$(describe_open /var/lib/secret/{name,})"
 umount -l /opt/memory
 
 begin '... and a queue in which the service works, unless that moves'
@@ -319,7 +350,7 @@ mount --bind /srv/disk/b /var/spool/bound
 for queue in local bound cache cron linked; do run "cd /var/spool/$queue"; done
 run 'unshare -m sh -c "mount --bind /srv/disk/c /var/spool/private; cd /var/spool/private; echo >/run/ready
     exec sleep infinity" & read -r </run/ready'
-compare "$(list_local_files)" /var/spool/local/
+compare "$(print_local_files)" 'configured /var/spool/local/'
 compare "$(ACCEPTED=/var/spool/local list_local_files)" ''
 compare "$(IS_MAIL_SERVER='' list_local_files)" ''
 umount -l /var/spool/bound
@@ -345,6 +376,15 @@ run 'for _ in {1..3000}; do
     exec 4>>/srv/share/late; echo x >&4; read -rt 0.01 <>/run/ready; exec 4</etc/passwd; read -rt 0.01 <>/run/ready
 done &'
 compare "$(for _ in {1..20}; do list_local_files; done)" ''
+umount -l /srv/share
+
+begin '... and none whose share was unmounted lazily, once it is mounted again'
+mkdir -p /opt/export/db && mount --bind /opt/export /srv/share
+run 'exec 3>/srv/share/db/data; echo x >&3'
+umount -l /srv/share
+compare "$(list_local_files)" /
+mount --bind /opt/export /srv/share
+compare "$(list_local_files)" ''
 umount -l /srv/share
 
 begin "the periodic check names BIND's local zones that accept updates, before the first update"

@@ -11,7 +11,7 @@ preflight() {
     lab_baton preflight "$LAB_GROUP" --config "$LAB_DIR/controller/baton.xml" --json >"$LAB_DIR/preflight"
     failures
 }
-failures() { jq -r '.. | objects | select(.outcome? and .outcome != "ok") | "\(.name): \(.detail)"' "$LAB_DIR/preflight"; }
+failures() { jq -r '.. | objects | select(.outcome? and (.outcome != "ok" or .question)) | "\(.name): \(.detail)"' "$LAB_DIR/preflight"; }
 names() { failures | grep -E "$1"; }
 
 add_tables() {

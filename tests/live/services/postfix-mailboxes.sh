@@ -150,6 +150,13 @@ else
     expect_virtual shared "$imap$sql"$'\nmail_location = maildir:/srv/mail/%u'
 fi
 
+# Mail from cron alone makes a Maildir that nobody has opened.
+mark_maildir() { postfix_config=$work dovecot_config='' sh -c "$script" sh '' | cut -f4; }
+mkdir -p "$work"/anna/Maildir/{new,cur} && : >"$work/anna/Maildir/new/1"
+expect local '' '' mydestination=baton.test home_mailbox=Maildir/
+marks=$(mark_maildir && mv "$work"/anna/Maildir/{new/1,cur} && mark_maildir)
+[ "$marks" = unread ] || { echo "the Maildir's marks: $marks" && failed=$((failed + 1)); }
+
 # Relays
 expect '' '' ''
 expect '' '' "$imap" mydestination=

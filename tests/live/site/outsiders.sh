@@ -8,10 +8,10 @@ lab_enter systemd "$@"
 web_up
 edit() { lab_on server03 sed -i "$1" /etc/baton/baton.xml && lab_baton reload; }
 add_unit() { printf '[Service]\n%b\n' "$2" | write_both "/etc/systemd/system/$1.service"; }
-# Prints the checks that fail, each with its detail and advice.
-list_failures() { lab_baton preflight --json | jq -r '.. | select(.outcome? == "fail") | "\(.name): \(.detail); \(.advice)"'; }
+# Prints the checks that fail or ask, each with its detail and advice.
+list_failures() { lab_baton preflight --json | jq -r '.. | select(.outcome? == "fail" or .question?) | "\(.name): \(.detail); \(.advice)"'; }
 finds() { list_failures | tee "$LAB_DIR/said" | grep -E -- "$1" || ! cat "$LAB_DIR/said"; }
-passes() { lab_baton preflight; }
+passes() { lab_baton preflight && ! list_failures | grep .; }
 
 add_unit store 'ExecStart=python3 -m http.server --bind 127.0.0.1 9100'
 add_unit indexer 'ExecStart=sh -c "exec sleep 900 3>>/srv/shared/index"'
@@ -27,7 +27,7 @@ on server01 'systemctl start reader; systemctl start --no-block nightly
     systemd-run --quiet sh -c "exec sleep 900 3>>/srv/shared/notes"'
 check "a reader, a job and an administrator's command are no finding" passes
 on server02 'systemctl start indexer'
-check "a service that writes to the share is one" finds 'share-users: indexer.service on server02 .*baton add shop --unit indexer.service'
+check "a service that writes to the share is a question" finds 'share-users: indexer.service on server02 .*baton add shop --unit indexer.service'
 on server02 'systemctl stop indexer'
 
 echo 'upstream store { server 127.0.0.1:9100; }' | write_both /etc/nginx/conf.d/store.conf

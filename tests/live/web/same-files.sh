@@ -39,7 +39,7 @@ on_both 'rm /etc/nginx/theirs/private'
 on server01 'cd /etc/nginx/theirs; echo >"$(printf "a\033[8m\"><set\n\$(id)")"'
 preflight
 check "a hostile name is shown without its control characters" has_said 'theirs/a?[8m"><set?$(id) is only on server01'
-check "... and stays out of the advice" has_said 'name="accepted" value="/FULL/PATH"'
+check "... and stays out of the advice" has_said 'baton accept shop /FULL/PATH'
 on_both 'rm -r /etc/nginx/theirs'
 preflight
 check "now the files are equal" not has_said 'make the files equal'

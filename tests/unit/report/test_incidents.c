@@ -135,6 +135,11 @@ static const struct {
      "at(0, fail_check('server02', 'same-ids'), fail_check('server01', 'autostart'), local_data()),"
      "at(100, shared_data(), reload()), at(170, pass_check('server01', 'autostart'), reload()),"
      "at(240, pass_check('server02', 'same-ids'), reload())", {"check same-ids", "check autostart", "does not move"}},
+    /* Later checks miss the file that one has seen. */
+    {1, 0, 1500, nullptr,
+     "at(0, local_data(), shared_data(), command_prints('local_files', 'open 1 /var/lib/app/a')), at(60, command_prints('local_files', '')),"
+     "at(700, command_prints('local_files', 'open 2 /var/lib/app/b')), at(800, command_prints('local_files', ''))",
+     {"a question about its data", "is ready", "baton accept"}},
     /* An optional resource that is restarted with growing pauses. */
     {1, 1, 1300, "mail-site",
      "at(60, refuse_start('server01', 'nginx.service'), crash_service('server01', 'nginx.service')),"

@@ -35,7 +35,8 @@ static bool has_other_result(const json_t *status, const json_t *group, int64_t 
             bool is_asked = json_object_get(other, "age_ms") != NULL;
             bool is_same =
                 json_equal(json_object_get(own, "outcome"), json_object_get(other, "outcome")) &&
-                json_bool_at(own, "skipped") == json_bool_at(other, "skipped");
+                json_bool_at(own, "skipped") == json_bool_at(other, "skipped") &&
+                json_bool_at(own, "question") == json_bool_at(other, "question");
 
             if (json_equal(json_object_get(own, "name"), json_object_get(other, "name")) &&
                 json_equal(json_object_get(own, "node"), json_object_get(other, "node")) &&

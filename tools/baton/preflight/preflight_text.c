@@ -100,6 +100,9 @@ static const char *get_outcome_symbol(const json_t *check)
     if (json_bool_at(check, "skipped")) {
         return " - ";
     }
+    if (json_bool_at(check, "question")) {
+        return "ask";
+    }
     if (strcmp(outcome, "ok") == 0) {
         return ansi_is_enabled() ? " ✓ " : "ok ";
     }
@@ -111,6 +114,9 @@ static const char *get_outcome_symbol(const json_t *check)
 
 static const char *get_outcome_colour(const json_t *check)
 {
+    if (json_bool_at(check, "question")) {
+        return ansi_status_colour("unknown");
+    }
     return preflight_is_advice(check) || json_bool_at(check, "skipped")
                ? ansi_dim()
                : ansi_status_colour(json_text_at(check, "outcome"));
@@ -146,7 +152,7 @@ static int get_title_indent(const struct preflight_grid *grid)
 
 static bool is_check_ok(const json_t *check)
 {
-    return check == NULL || problem_has_passed(check);
+    return check == NULL || (problem_has_passed(check) && !json_bool_at(check, "question"));
 }
 
 /* Returns a check's result text if it passed with the same text on all nodes, else "". */

@@ -216,10 +216,25 @@ int new_report_checks(struct wizard *wizard, const json_t *checks)
     static const char *const by_set_up[] = {
         "failover-config", "failover-same", "share-used", "paths", "ports", "iis", "probes", NULL};
     static const char *const warnings[] = {
-        "announced",    "source-address", "clock",       "same-software",    "same-postfix",
-        "same-dovecot", "same-users",     "soft-bounce", "same-settings",    "dependents",
-        "programs",     "same-files",     "local-data",  "floating-answers", "service-certificate",
-        "firewall",     "disk-users",     "share-users", "same-services",    NULL};
+        "announced",
+        "source-address",
+        "clock",
+        "same-software",
+        "same-postfix",
+        "same-dovecot",
+        "same-users",
+        "soft-bounce",
+        "same-settings",
+        "dependents",
+        "programs",
+        "same-files",
+        "local-data",
+        "floating-answers",
+        "service-certificate",
+        "firewall",
+        "disk-users",
+        "same-services",
+        NULL};
     const json_t *check;
     int failed = 0;
     size_t i;
@@ -233,6 +248,9 @@ int new_report_checks(struct wizard *wizard, const json_t *checks)
         bool warns = stays_up || is_name_listed(name, warnings) ||
                      problem_is_about_optional(check) || new_is_due_later(wizard, name, node);
 
+        if (json_bool_at(check, "question")) {
+            print_finding(wizard, "question", check);
+        }
         if (strcmp(outcome, "ok") == 0 || is_name_listed(name, later) ||
             (wizard->needs_setup && is_name_listed(name, by_set_up)) ||
             /* Ignore failed health probes of a proxy, which may not have been started yet. */

@@ -13,13 +13,14 @@
 
 #define FINDING "what the service writes in " /* precedes a place; see data_findings.lua */
 
-/* Where caches and sessions are kept, and how the name of the unit begins that writes there. */
+/* Where caches and sessions are kept that the system does not declare temporary, and how the name
+ * of the unit begins that writes there. */
 static const struct cache {
     const char *place, *unit;
     bool may_be_database;
 } caches[] = {
-    {"/var/lib/redis", "redis", true},       {"/var/lib/valkey", "valkey", true},
-    {"/var/lib/php/sessions", "php", false}, {"/var/lib/php/sessions", "apache2", false},
+    {"/var/lib/redis", "redis", true},
+    {"/var/lib/valkey", "valkey", true},
     {"/var/lib/php/session", "php", false},
 };
 
@@ -48,6 +49,10 @@ static bool find_place(const struct wizard *wizard, const json_t *group, char pl
     const json_t *check;
     size_t i;
 
+    /* A place that bars the failover comes before the questions. */
+    if (parse_place(json_text_at(json_object_get(group, "data"), "finding"), place)) {
+        return true;
+    }
     json_array_foreach(get_checks(group), i, check)
     {
         if (parse_place(json_text_at(check, "detail"), place) &&
@@ -55,7 +60,7 @@ static bool find_place(const struct wizard *wizard, const json_t *group, char pl
             return true;
         }
     }
-    return parse_place(json_text_at(json_object_get(group, "data"), "finding"), place);
+    return false;
 }
 
 /* The check optional-data does not say whether the file is open, so that is assumed. */

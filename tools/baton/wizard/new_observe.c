@@ -76,6 +76,8 @@ bool new_check_data(struct wizard *wizard, const json_t *group)
 {
     const char *name = json_text_at(group, "name");
     const char *finding = json_text_at(json_object_get(group, "data"), "finding");
+    const json_t *open_files = json_find_item(get_checks(group), "name", "local-data");
+    bool is_observed = json_bool_at(json_object_get(group, "data"), "observed");
 
     if (finding[0] != '\0') {
         return new_fail(
@@ -84,6 +86,12 @@ bool new_check_data(struct wizard *wizard, const json_t *group)
             "Move the data, or accept the finding; baton preflight %s says how. Then run: baton "
             "drill %s --observe --wait",
             name, finding, name, name);
+    }
+    /* Without an observation, an open file is all that a set-up sees of a database. */
+    if (json_bool_at(open_files, "question") && !is_observed) {
+        return new_fail(
+            wizard, BATON_REFUSED, "%s can't fail over safely yet: %s.\nTo do: %s", name,
+            json_text_at(open_files, "detail"), json_text_at(open_files, "advice"));
     }
     if (new_needs_observation(wizard, group) ||
         (has_blind_check(group) && !wizard->args->no_observe)) {

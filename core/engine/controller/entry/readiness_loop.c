@@ -7,12 +7,15 @@
  *
  * A built-in check of the whole group needs no confirmation, and is repeated every 15 s until it
  * passes. So is any other failed check, once its node has recovered, and otherwise every 30 s. The
- * etcd checks are always repeated at that rate, since all groups share one query. */
+ * etcd checks are always repeated at that rate, since all groups share one query. A check of the
+ * group that has a question is repeated as soon as a second look can turn that into knowledge. */
 #include "base/memory.h"
 #include "engine/controller/internal.h"
 
 #include <stdio.h>
 #include <string.h>
+
+#define QUESTION_AGAIN_MS 125000 /* just over LASTING_AFTER in open_files.lua */
 
 void readiness_loop_init(struct controller *c, const struct controller_setup *setup)
 {
@@ -263,7 +266,8 @@ static bool is_retry_due(const struct controller *c, const struct readiness_item
     bool is_stale = item->outcome == GROUP_FAIL && c->group->now_ms - item->at_ms > READY_FACT_MS;
 
     if (item->outcome == GROUP_OK) {
-        return false;
+        return item->is_question && item->node == GROUP_NOBODY &&
+               c->group->now_ms - item->at_ms > QUESTION_AGAIN_MS;
     }
     if (readiness_is_builtin(item)) {
         return true;

@@ -64,6 +64,7 @@ static void copy_line(char *to, size_t size, const char *text)
     text_replace_controls(to, "");
 }
 
+/* A pass with advice is a question. */
 static void store_result(
     struct entry *entry, enum group_outcome outcome, const char *detail, const char *advice)
 {
@@ -85,8 +86,9 @@ static void store_result(
     item->asked = true;
     item->at_ms = now_ms;
     item->outcome = outcome;
+    item->is_question = outcome == GROUP_OK && advice != nullptr && advice[0] != '\0';
     copy_line(item->detail, sizeof item->detail, detail);
-    copy_line(item->advice, sizeof item->advice, outcome == GROUP_OK ? "" : advice);
+    copy_line(item->advice, sizeof item->advice, advice);
     start_queued_checks(readiness);
     if (readiness->setup.on_change != NULL) {
         readiness->setup.on_change(readiness->setup.arg, item, &before);
@@ -105,7 +107,7 @@ static void on_task_done(void *arg, const struct policy_result *result)
     entry->item.skipped = result->outcome == GROUP_OK && result->value == CHECK_SKIPPED;
     if (result->broken) {
         advice = "correct the check: its script has an error";
-    } else if (advice == NULL) {
+    } else if (advice == NULL && result->outcome != GROUP_OK) {
         advice = check->advice;
     }
     store_result(entry, result->broken ? GROUP_UNKNOWN : result->outcome, result->detail, advice);
@@ -122,7 +124,9 @@ static void on_builtin_timer(void *arg, uint64_t request, const struct world_res
     entry->readiness->setup.fact(
         entry->readiness->setup.arg, (enum readiness_fact)(-1 - entry->check), &fact_result);
     entry->item.ends_ms = fact_result.ends_ms;
-    store_result(entry, fact_result.outcome, fact_result.detail, fact_result.advice);
+    store_result(
+        entry, fact_result.outcome, fact_result.detail,
+        fact_result.outcome == GROUP_OK ? "" : fact_result.advice);
 }
 
 static void on_start_failed(void *arg, uint64_t request, const struct world_result *result)
@@ -193,7 +197,10 @@ static const struct entry *find_shared_pass(const struct entry *entry)
             }
         }
     }
-    return newest != NULL && newest->item.outcome == GROUP_OK ? newest : NULL;
+    if (newest == nullptr || newest->item.outcome != GROUP_OK || newest->item.is_question) {
+        return nullptr;
+    }
+    return newest;
 }
 
 static void on_shared_timer(void *arg, uint64_t request, const struct world_result *result)

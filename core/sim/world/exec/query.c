@@ -167,7 +167,8 @@ static void list_local_files(struct sim *sim, struct event *event)
         return;
     }
     sim->data.was_shown = sim->data.is_local;
-    memory_replace_string(&event->payload->out, sim->data.is_local ? "/var/lib/app/data\n" : "");
+    memory_replace_string(
+        &event->payload->out, sim->data.is_local ? "configured /var/lib/app/data\n" : "");
 }
 
 static void fail_if(struct event *event, bool fails, int16_t code, const char *out)

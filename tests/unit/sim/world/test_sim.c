@@ -991,7 +991,7 @@ static const struct fault_case {
     {{.kind = SIM_FENCE_FAILS}, "hook fence server01", "10-power: no answer", "done"},
     {{.kind = SIM_FENCE_LIES}, "hook fence server01", "done", "done"},
     {{.kind = SIM_BLIND_FENCE}, "hook fence-status server01", "done", "10-power: the power is on"},
-    {{.kind = SIM_LOCAL_DATA}, "files server01", "/var/lib/app/data\n", ""},
+    {{.kind = SIM_LOCAL_DATA}, "files server01", "configured /var/lib/app/data\n", ""},
     {{.kind = SIM_VETO}, "hook before-move server01", "10-backup: a backup is running", "done"},
     {{.kind = SIM_VETO}, "hook completed server01", "done", "done"},
     {{.kind = SIM_FILL_DISK}, "record", "the journal: no space left on device", "written"},

@@ -161,7 +161,7 @@ static const struct {
     const char *proposal;
 } local_data[] = {
     {"/var/lib/redis", "nginx.service", "", true, "[yes]"},
-    {"/var/lib/php/sessions", "nginx.service", "", false, "[yes]"},
+    {"/var/lib/php/session", "nginx.service", "", false, "[yes]"},
     {"/var/lib/redis", "redis-server.service", "", true, "[no]"},
     {"/var/lib/redis", "nginx.service", "", false, "[no]"},
     {"/var/lib/redis", "nginx.service", "/var/lib/redis/appendonly.aof", true, "[no]"},
