@@ -52,7 +52,8 @@ list_class() {
         BEGIN { harmless = ENVIRON["HARMLESS"] }
         $1 > 0 && $2 == "d" { next }
         { path = get_path() }
-        $1 > 0 && path ~ /(~|\.(bak|orig|swp|dpkg-[a-z]+|ucf-[a-z]+|rpmnew|rpmsave))$/ { next }
+        $1 > 0 && path ~ /(~|#|\.(sw[m-p]|dpkg-[a-z]+|ucf-[a-z]+|rpmnew|rpmsave)|\/core(\.[0-9]+)?)$/ { next }
+        $1 > 0 && path ~ /[^\/][._-](bak|backup|copy|old|orig|save)[-._0-9]*$|\.(conf|cnf|cf|ini)[._-][0-9][-._0-9]*$/ { next }
         class != "named" && path ~ harmless { next }
         {
             is_read = class == "summary" || (class == "read" && $1 == 0)
