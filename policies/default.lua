@@ -69,6 +69,7 @@ return policy {
         fresh_probe    = "10m", -- the active node may have recovered
         failed_starts  = "10m", -- a start on the target has just failed
         way_back       = "10m", -- a failed move first returns to the old node
+        few_sessions   = "75s", -- open sessions are answered, but they are too few to fill the service
         -- These stand only while clients are served:
         open_sessions  = true,  -- the service is full, but answers its open sessions
         unrepaired     = true,  -- the service has failed on the target

@@ -12,6 +12,7 @@ local policy_builder = {}
 ---@field confirm function   probe_runner.run, likewise
 ---@field check_sessions function  probe_runner.check_sessions, likewise
 ---@field judge_refusal function  probe_runner.judge_refusal, likewise
+---@field find_port function  probe_runner.find_port
 ---@field clock function     runs a clock probe
 
 -- The modules that only build the policy. Each group has its own copy of their code.
@@ -70,7 +71,7 @@ function policy_builder.load(probes, set_resources)
     end
     local host = tables.merge(select_primitives(LIST_PRIMITIVES), { record = select_primitives(RECORD_PRIMITIVES),
         run_probe = probes.run_once, confirm_probe = probes.confirm, check_sessions = probes.check_sessions,
-        judge_refusal = probes.judge_refusal,
+        judge_refusal = probes.judge_refusal, find_port = probes.find_port,
         find_module = policy_loader.find_module, normalise = script_values.normalise })
     local completed = policy_loader.load(core, function(spec)
         local list = require("assembly").complete(spec, host)

@@ -68,7 +68,7 @@ end
 
 local probes = { run_once = with_resources(probe_runner.run_once), confirm = with_resources(probe_runner.run),
     check_sessions = with_resources(probe_runner.check_sessions), clock = kinds.clock.run,
-    judge_refusal = with_resources(probe_runner.judge_refusal) }
+    judge_refusal = with_resources(probe_runner.judge_refusal), find_port = probe_runner.find_port }
 
 core.method("condition_of", core.keep_caller(with_resources(status_runner.get_condition)))
 

@@ -76,14 +76,21 @@ function probe_runner.judge_refusal(list, p, node, refusal)
     end)
 end
 
+--- Returns the port to which a probe connects, or nil.
+---@param p table  a probe
+---@param node Node
+---@return integer?
+function probe_runner.find_port(p, node)
+    return kinds[p.kind].patient and require("witness").get_port(p, kinds[p.kind].request(p, node)) or nil
+end
+
 --- Finds out whether the probe's service is only full; see sessions.judge. Waits.
 ---@param list ResourceList
 ---@param p table  a probe
 ---@param node Node
 ---@return any ...  the probe's result
 function probe_runner.check_sessions(list, p, node)
-    local port = kinds[p.kind].patient and require("witness").get_port(p, kinds[p.kind].request(p, node)) or nil
-    return require("sessions").judge(list, p, port, node)
+    return require("sessions").judge(list, p, probe_runner.find_port(p, node), node)
 end
 
 return probe_runner

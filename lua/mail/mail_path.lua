@@ -98,14 +98,18 @@ local function find_table_server(self, node, fault)
     return nil
 end
 
--- A restart of a database without a free connection would end the sessions that work.
+-- A restart of a database without a free connection would end the sessions that work. Its own probe runs seldom, and
+-- may not have seen that yet. Waits.
 ---@param self MailPath
 ---@param node Node
 ---@param r Resource
 ---@return boolean
 local function is_full(self, node, r)
     local copy = tables.find(self.list.judged, function(other) return other.name == r.name end)
-    return tables.find(copy.probe_names, function(name) return node[name].reply == "full" end) ~= nil
+    return tables.find(copy.probe_names, function(name)
+        local p = self.list.probes[name]
+        return node[name].reply == "full" or (p.warning_code and select(4, self.list.host.run_probe(p, node)) == "full")
+    end) ~= nil
 end
 
 ---@param self MailPath

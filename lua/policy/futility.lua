@@ -177,6 +177,8 @@ local function has_broken_service(list, node)
     return false
 end
 
+futility.has_broken_service = has_broken_service
+
 --- With `target`, a share does not count if that node has found room on it since, as under a quota for each client.
 ---@param list ResourceList
 ---@param node Node

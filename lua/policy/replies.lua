@@ -65,6 +65,7 @@ replies.MEANINGS = {
 ---@field refused? boolean  and not by a limit for this client
 ---@field within? integer   seconds
 ---@field text? string      a part of the mail server's last line
+---@field scope? RefusalScope
 
 ---@param from integer
 ---@param to integer
@@ -90,11 +91,43 @@ local MAIL_ERRORS = { row(250, 250, "stalled", FAILED),
 local MAIL_REFUSALS = { row(400, 999, "refused", { request = "passed", refused = true }),
     row(400, 999, "deferred", PASSED) }
 
+-- A dialogue also passes with a greeting 421 that names a limit. Exim's smtp_accept_max and smtp_load_reserve, and
+-- postscreen's limits, apply to all clients. A limit for one client names it, or is a policy (RFC 3463, 3.8).
+---@param for_one_client string  the reply to such a limit
+---@return ReplyRow[]
+local function list_limit_rows(for_one_client)
+    local rows = { row(421, 421, "full", { text = "too much load" }) }
+    for _, text in ipairs { " 4.7.", " from " } do
+        table.insert(rows, row(421, 421, for_one_client, { request = "passed", text = text }))
+    end
+    for _, text in ipairs { "too many concurrent", "too many connections", "busy" } do
+        table.insert(rows, row(421, 421, "full", { request = "passed", text = text }))
+    end
+    return rows
+end
+
 -- RFC 3463, 3.2; Postfix sends these with 450 under soft_bounce. SmarterMail sends only words.
 for _, text in ipairs { " 5.1.1 ", " 4.1.1 ", " 5.1.6 ", " 4.1.6 ", "no such user", "user unknown", "unknown user",
     "unrouteable address" } do
     table.insert(MAIL_REFUSALS, 1, row(400, 999, "no_mailbox", { request = "passed", text = text }))
 end
+
+--- Whom a mail server's refusal concerns. The first row that matches counts.
+---@alias RefusalScope
+---| "all"        any mail, and it may end by itself
+---| "recipient"  it lasts for this recipient
+---| "ordinary"   greylisting, a rate limit, a demand for a login (RFC 4954, 6) or a full mailbox (RFC 3463, 3.3)
+
+-- Postfix denies relaying with 454, and with milter_default_action = reject says "550 5.5.0 Service unavailable".
+local SCOPES = {
+    row(400, 999, "refused", { scope = "recipient", text = "relay" }),
+    row(400, 499, "refused", { scope = "all" }),
+    row(500, 999, "refused", { scope = "all", text = " 5.3." }),
+    row(500, 999, "refused", { scope = "all", text = "service unavailable" }),
+    row(400, 549, "deferred", { scope = "ordinary" }),
+    row(552, 552, "deferred", { scope = "ordinary" }),
+    row(550, 999, "deferred", { scope = "ordinary", text = " 5.2." }),
+}
 
 -- The exit codes of probe/share.sh, disk/write.sh and the checks of databases.
 local FULL     = { row(replies.FULL, replies.FULL, "full") }
@@ -126,9 +159,9 @@ end
 ---@return ReplyRow[]
 local function list_mail_rows(p)
     if p.role == "clients" then
-        return MAIL_ERRORS
+        return tables.join(list_limit_rows "ok", MAIL_ERRORS)
     end
-    return tables.join(MAIL_ERRORS, MAIL_REFUSALS)
+    return tables.join(list_limit_rows "deferred", MAIL_ERRORS, MAIL_REFUSALS)
 end
 
 ---@param p Probe
@@ -245,6 +278,18 @@ end
 ---@return boolean? passes, string reply
 function replies.judge(p, request, result)
     return core.judge_reply(assert(replies.compile(p, request)), result)
+end
+
+--- Returns whom a mail server's refusal concerns.
+---@param refusal { reply: string, code: integer, line: string }
+---@return RefusalScope
+function replies.find_scope(refusal)
+    local line = refusal.line:lower()
+    local found = tables.find(SCOPES, function(r)
+        local has_code = refusal.code >= r.from and refusal.code <= r.to
+        return r.reply == refusal.reply and has_code and line:find(r.text or "", 1, true) ~= nil
+    end)
+    return found and found.scope or "recipient"
 end
 
 --- Returns true if the service has turned the probe's last request down, and so accepts connections.

@@ -7,6 +7,7 @@
 ---
 --- Any other is a warning: the mailbox or its domain is gone or never existed, or a limit applies to the controller.
 
+local replies  = require "replies"
 local standing = require "standing"
 local tables   = require "tables"
 
@@ -68,26 +69,6 @@ function refusals.read(p, reply, result)
     return { reply = reply, code = result.code, line = result.out }
 end
 
---- Returns true if the refusal does not depend on the recipient, and may end by itself. Postfix denies relaying with
---- 454, and with milter_default_action = reject says "550 5.5.0 Service unavailable".
----@param refusal Refusal
----@return boolean
-function refusals.is_general(refusal)
-    local line = refusal.line:lower()
-    if refusal.reply ~= "refused" or line:find "relay" then
-        return false
-    end
-    return refusal.code < 500 or line:find "^%d+ 5%.3%." ~= nil or line:find "service unavailable" ~= nil
-end
-
--- Greylisting, a rate limit, a demand for a login (RFC 4954, 6) and a full mailbox (RFC 3463, 3.3) are ordinary life.
----@param refusal Refusal
----@return boolean
-local function is_ordinary(refusal)
-    local is_access_rule = refusal.code >= 550 and refusal.code ~= 552 and not refusal.line:find "^%d+ 5%.2%."
-    return refusal.reply == "deferred" and not is_access_rule
-end
-
 --- Judges a refusal. Waits.
 ---@param p Probe
 ---@param node Node
@@ -95,10 +76,11 @@ end
 ---@param send_mail fun(tries_loopback: boolean): boolean?  from other senders; see witness.send_mail
 ---@return boolean?  false: a failure; true: it applies only to the controller; nil: its reply stands as a warning
 function refusals.judge(p, node, refusal, send_mail)
-    if is_ordinary(refusal) then
+    local scope = replies.find_scope(refusal)
+    if scope == "ordinary" then
         return nil
     end
-    local acceptor, is_general = get_acceptor(p), refusals.is_general(refusal)
+    local acceptor, is_general = get_acceptor(p), scope == "all"
     if acceptor == node.name and not is_general then -- The mailbox is gone, so no other node needs to have it.
         standing.set("subjects", make_key(p), nil, nil)
     end

@@ -6,6 +6,7 @@ local floating_ip    = require "floating_ip"
 local futility       = require "futility"
 local isolation      = require "isolation"
 local outside_causes = require "outside_causes"
+local sessions       = require "sessions"
 local tables         = require "tables"
 
 local holds = {}
@@ -60,6 +61,8 @@ local function list_failover_tests(list)
     return {
         { "no_link", if_answering(futility.explain_target_link) },
         { "fresh_probe", if_answering(futility.explain_recovered) },
+        { "few_sessions", if_answering(sessions.explain_few) },
+        { "outside_cause", if_answering(sessions.explain_full_database) },
         { "outside_cause", if_answering(futility.explain_shared_cause) },
         { "common_fault", if_answering(futility.explain_common_fault) },
         { "client_path", if_answering(futility.explain_client_path) },
@@ -176,6 +179,10 @@ holds.REPAIR = {
     { "requirement", if_active(futility.explain_any_requirement) },
     { "shared_outage", if_active(futility.explain_recovery) },
 }
+
+--- The tests of every repair.
+---@type HoldTest[]
+holds.SESSIONS = { { "few_sessions", if_active(sessions.explain_few) } }
 
 holds.make_repair_check = make_check
 

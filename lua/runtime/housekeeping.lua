@@ -8,6 +8,7 @@ local node_hooks   = require "node_hooks"
 local permit       = require "permit"
 local resource     = require "resource"
 local same_data    = require "same_data"
+local session_peak = require "session_peak"
 local shutdown     = require "shutdown"
 local watcher_base = require "watcher_base"
 
@@ -125,6 +126,7 @@ function housekeeping.run(list, node)
         read_shutdown_notes(list, node)
         same_data.track(list, node, status.boot)
     end
+    session_peak.track(list, node, status)
 end
 
 return housekeeping

@@ -239,7 +239,7 @@ function repairs.build(list, wanted)
     end
     table.insert(items, make_added_start(list))
     for _, item in ipairs(items) do
-        local tests = item.helps or {}
+        local tests = tables.join(holds.SESSIONS, item.helps or {})
         if list.required[1] and not item.requirement then
             tests = tables.join(tests, holds.REPAIR)
         end

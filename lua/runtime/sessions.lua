@@ -1,16 +1,23 @@
 --- Tells a full service from a hung one, by the kernel's counters of its open sessions. It reads no traffic.
 ---
 --- The question is only asked after a probe has got no answer. So clients can hold a repair back, but never cause one.
+---
+---     the sessions                        the probe    the hold
+---     are not answered                    fails
+---     are answered, and beyond the peak   warns        open_sessions, without a limit in time
+---     are answered, and no more than it   fails        few_sessions, which is a guess
+---
+--- session_peak.lua has the peak: the most sessions with which the service has still taken new clients.
 
-local known_ports = require "known_ports"
-local remote      = require "remote"
-local shared_text = require "shared_text"
-local tables      = require "tables"
+local futility       = require "futility"
+local known_ports    = require "known_ports"
+local outside_causes = require "outside_causes"
+local remote         = require "remote"
+local replies        = require "replies"
+local session_peak   = require "session_peak"
+local tables         = require "tables"
 
 local sessions = {}
-
-local COUNT = shared_text.new(table.concat({ remote.LIMIT, script_file "linux/sockets.sh",
-    script_file "container/common.sh", script_file "container/network.sh", script_file "probe/sessions.sh" }, "\n"))
 
 -- In seconds:
 local GRACE    = 4   -- the longest delay of a repair, unless the sessions are answered or idle
@@ -20,47 +27,68 @@ local IDLE     = 140 -- without any answer in idle sessions; Dovecot's IDLE spea
 local SETTLED  = 40  -- a hold of this length is not ended by one slow request
 local VALID    = 2   -- of a verdict for the other probes of the port
 local FORGET   = 45  -- after the last question, the next one begins a new episode
-local TIMEOUT  = 4   -- of one count
 local PAUSE    = 0.5 -- between two counts
-
---- A value of `sessions.judge`: the service does not accept connections, and its requests do not wait for a backend.
-sessions.HAS_NO_ROOM = 1
-
----@class SessionCount  see probe/sessions.sh
----@field open integer
----@field queued integer
----@field spoke integer
----@field answered integer
----@field served integer
----@field waiting integer
----@field waited integer
----@field blind? integer  see container/network.sh
+local RETRY    = 75  -- Postfix tries the server of a table again 60 s after that has refused it
 
 ---@class SessionEpisode  the time for which a port has left probes unanswered
 ---@field began number
 ---@field asked number  when a probe of the port has last got no answer
 ---@field is_proven? boolean  a session was answered meanwhile
----@field held? number  when the service was last found full
+---@field has_buffers? boolean  the kernel has fed a client from its buffer meanwhile
+---@field last? SessionCount
+---@field moved_at? number  the service has last written or read after this time
+---@field full_at? number  when the sessions were last beyond the peak
+---@field held? number  when they last spoke for the service
 ---@field count? SessionCount  at that time
+
+---@class SessionExcuse  why a probe may have got no answer
+---@field at number
+---@field why string
+---@field has_no_room boolean  the service does not accept connections, and its requests do not wait for a backend
 
 ---@type table<string, SessionEpisode>
 local episodes = {} -- by node and port
 
--- Waits.
----@param node Node
----@param port integer
----@return SessionCount?
-local function count_sessions(node, port)
-    local own = table.concat(tables.list_field(group.nodes, "address"), " ")
-    local floating = table.concat(tables.list_field(group.addresses, "ip"), " ")
-    local command = remote.shell(COUNT, port, own, known_ports.get(port).name or "", floating)
-    local result = node:exec { command = command, query = "sessions", timeout = TIMEOUT }
-    local count = {}
-    for name, number in (result.ok and result.out or ""):gmatch "(%l+)=(%d+)" do
-        count[name] = tonumber(number)
+---@type table<string, SessionExcuse>
+local excuses = {} -- by node and probe
+
+---@type table<Node, { name: string, at: number }>
+local full_databases = {} -- the one that has last said that it is full
+
+-- The time of the last segment says nothing about the service where the kernel has sent from its buffer, also after
+-- that has run empty. Then only bytes that the service has moved since the previous count are an answer.
+---@param count SessionCount  modified in place
+---@param episode SessionEpisode
+local function discount_buffers(count, episode)
+    if episode.last and count.moved > episode.last.moved then
+        episode.moved_at = episode.last.at
     end
-    local may_miss_sessions = count.blind and count.open == 0
-    return count.waited and not may_miss_sessions and count or nil
+    episode.last = count
+    episode.has_buffers = episode.has_buffers or count.draining > 0
+    if not episode.has_buffers then
+        return
+    end
+    local silence = math.floor(count.at - (episode.moved_at or episode.began))
+    if episode.moved_at and silence <= QUIET then
+        count.answered = silence
+    else
+        count.answered = math.max(count.answered, silence + 1)
+    end
+end
+
+---@param episode SessionEpisode
+---@return boolean
+local function is_full(episode)
+    return episode.full_at ~= nil and now() - episode.full_at <= QUIET
+end
+
+-- A slow download leaves the service no room to write, for a minute or more. That silence needs another sign of life:
+-- the service is full, or accepts connections only to close them.
+---@param count SessionCount
+---@param episode SessionEpisode
+---@return boolean
+local function awaits_downloads(count, episode)
+    return count.fed <= IDLE and (is_full(episode) or count.queued == 0)
 end
 
 --- Returns whether the sessions speak for the service, or nil if only a later count can tell.
@@ -79,7 +107,7 @@ local function are_served(count, episode, elapsed)
         end
         return false
     end
-    local are_idle = count.waited <= WAIT and count.answered <= IDLE
+    local are_idle = (count.waited <= WAIT and count.answered <= IDLE) or awaits_downloads(count, episode)
     local is_first = elapsed == 0 -- It may have caught a request in the moment before that is read.
     if count.open == 0 then
         return false
@@ -96,11 +124,11 @@ local function are_served(count, episode, elapsed)
     return false
 end
 
--- Returns the count if the service on the port is full. Waits.
+-- Returns the port's episode if the sessions speak for the service. Waits.
 ---@param node Node
 ---@param port integer
 ---@param tests_port boolean  false for a `check`, which only shares the fate of the port's probes
----@return SessionCount?
+---@return SessionEpisode?
 local function watch_port(node, port, tests_port)
     local key, asked = node.name .. " " .. port, now()
     local episode = episodes[key]
@@ -115,11 +143,15 @@ local function watch_port(node, port, tests_port)
     end
     local elapsed = 0
     while not (episode.held and now() - episode.held < VALID) do
-        local count = count_sessions(node, port)
-        local is_full = are_served(count, episode, elapsed)
-        if is_full then
+        local count, is_beyond_peak = session_peak.count(node, port)
+        if count then
+            discount_buffers(count, episode)
+            episode.full_at = is_beyond_peak and now() or episode.full_at
+        end
+        local verdict = are_served(count, episode, elapsed)
+        if verdict then
             episode.held, episode.count = now(), count
-        elseif is_full == false then
+        elseif verdict == false then
             episodes[key] = nil
             return nil
         else
@@ -127,7 +159,7 @@ local function watch_port(node, port, tests_port)
             elapsed = now() - asked
         end
     end
-    return episode.count
+    return episode
 end
 
 -- Returns true if nearly all requests wait, as they do for a backend that hangs.
@@ -137,6 +169,16 @@ local function awaits_backend(count)
     return 2 * count.waiting > count.open and count.waiting > 5 * count.served
 end
 
+---@param count SessionCount
+---@return string
+local function describe(count)
+    local plural = count.open == 1 and "" or "s"
+    if count.answered <= QUIET or count.fed <= QUIET then
+        return ("while it serves %d session%s"):format(count.open, plural)
+    end
+    return ("while it has %d idle session%s"):format(count.open, plural)
+end
+
 --- Finds out whether a probe has got no answer only because the service is full. Waits.
 ---@param list ResourceList
 ---@param p Probe
@@ -144,7 +186,8 @@ end
 ---@param node Node
 ---@return boolean is_full
 ---@return string detail
----@return integer? value  HAS_NO_ROOM or nil
+---@return number? seconds  since the service has answered a session, at most
+---@return string? reply  "crowded" if the service leaves connections in the queue while it serves its sessions
 function sessions.judge(list, p, port, node)
     local name = tables.find(tables.list_keys(list.probes), function(key) return list.probes[key] == p end)
     if not name or p.host or remote.is_windows(node) or not list:has_ever_passed(name) then
@@ -157,14 +200,99 @@ function sessions.judge(list, p, port, node)
         local r = tables.find(list.judged, function(copy) return tables.contains(copy.probe_names, name) end)
         port = r and r.port
     end
-    local count = port and watch_port(node, port, tests_port)
-    if not count or (p.kind == "http" and awaits_backend(count)) then
+    local key, episode = node.name .. " " .. name, port and watch_port(node, port, tests_port)
+    local count = episode and episode.count
+    if not (episode and count) or (p.kind == "http" and awaits_backend(count)) then
+        excuses[key] = nil
         return false, "no session is answered"
     end
-    local state = count.answered <= QUIET and "while it serves its %d sessions" or "while its %d sessions are idle"
+    local why = ("port %d takes no new clients %s"):format(port, describe(count))
     local has_no_room = count.queued > 0 and not awaits_backend(count)
-    return true, ("port %d takes no new clients " .. state):format(port, count.open),
-        has_no_room and sessions.HAS_NO_ROOM or nil
+    excuses[key] = { at = now(), why = why, has_no_room = has_no_room }
+    local silence = count.answered <= IDLE and count.answered or now() - (episode.moved_at or episode.began)
+    return is_full(episode), why, silence, has_no_room and "crowded" or nil
+end
+
+--- Returns what the last sessions.judge has found for a probe, if the sessions speak for the service.
+---@param list ResourceList
+---@param name string  of the probe
+---@param node Node
+---@param seconds number  for which the probe has waited
+---@return string?
+function sessions.find_excuse(list, name, node, seconds)
+    local excuse = excuses[node.name .. " " .. name]
+    if not excuse or now() - excuse.at > FORGET then
+        return nil
+    end
+    local may_await_backend = list.probes[name].kind == "http" and seconds >= replies.HANG
+    if may_await_backend and not excuse.has_no_room then
+        return nil
+    end
+    return excuse.why
+end
+
+-- Holds -------------------------------------------------------------------------------------------------------
+
+-- Returns what `explain` says about a failed probe of the node, if it explains each, and nothing else is wrong there.
+---@param list ResourceList
+---@param node Node
+---@param explain fun(name: string): string?
+---@return string?
+local function explain_each_failure(list, node, explain)
+    local why
+    for _, name in ipairs(node.failed_probes) do
+        if not list.probes[name].warn_only and node[name].last == "failed" then
+            why = explain(name)
+            if not why then
+                return nil
+            end
+        end
+    end
+    if why and not (futility.has_broken_service(list, node) or list:find_broken_resource(node)) then
+        return why
+    end
+    return nil
+end
+
+--- The test of the hold few_sessions.
+---@param list ResourceList
+---@param node Node
+---@return string?
+function sessions.explain_few(list, node)
+    return explain_each_failure(list, node, function(name)
+        local seen = node[name]
+        return replies.MEANINGS[seen.reply].sessions and sessions.find_excuse(list, name, node, seen.latency) or nil
+    end)
+end
+
+---@param list ResourceList
+---@param node Node
+---@return Resource?
+local function find_full_database(list, node)
+    local function says_full(name) return node[name].reply == "full" end
+    return tables.find(list.judged, function(r)
+        return known_ports.get(r.port).refuses and not r.optional and tables.find(r.probe_names, says_full)
+    end)
+end
+
+--- Explains that the node's services answer with errors because their database is full. A move would end its sessions,
+--- and take along the clients that fill it.
+---@param list ResourceList
+---@param node Node
+---@return string?
+function sessions.explain_full_database(list, node)
+    local r = find_full_database(list, node)
+    if r then
+        full_databases[node] = { name = r.name, at = now() }
+    end
+    local full = full_databases[node]
+    return explain_each_failure(list, node, function(name)
+        local may_lack_database = replies.is_error(node[name]) or outside_causes.may_lack_table(node[name])
+        if may_lack_database and full and now() - full.at < RETRY then
+            return ("the probe %s fails since %s has had no free connection"):format(name, full.name)
+        end
+        return nil
+    end)
 end
 
 return sessions

@@ -65,13 +65,6 @@ local function adapt_timeout(list, p, node)
     return p
 end
 
--- Returns true if an unanswered probe shows a service that has started, and is full. Waits.
-local function is_only_full(list, p, node, seconds)
-    local is_full, _, room = list.host.check_sessions(p, node)
-    local may_await_backend = p.kind == "http" and seconds >= replies.HANG
-    return is_full and (room == sessions.HAS_NO_ROOM or not may_await_backend)
-end
-
 -- Runs a probe now. The result is "error" if the probe's function fails. `may_be_rejected`: suspect a firewall even
 -- without a timeout. The third result is the Refusal with which a mail server fails the probe. Waits.
 local function run_probe(list, name, node, may_be_rejected)
@@ -103,7 +96,8 @@ local function run_probe(list, name, node, may_be_rejected)
         ok, _, _, reply = list.host.confirm_probe(p, node)
     end
     if ok == false and not is_rejected and replies.MEANINGS[reply or "none"].sessions then
-        ok = is_only_full(list, list.probes[name], node, seconds)
+        list.host.check_sessions(list.probes[name], node)
+        ok = sessions.find_excuse(list, name, node, seconds) ~= nil -- A service that answers any session has started.
     end
     return ok, detail
 end
@@ -147,7 +141,8 @@ function Poller:postpone(name, refusal)
         postponed[self.node] = { name = name, index = index }
         return true
     end
-    return precedes_address and now() >= self.refused_at + (refusals.is_general(refusal) and MILTER_WAIT or BOUNCE_WAIT)
+    local seconds = replies.find_scope(refusal) == "all" and MILTER_WAIT or BOUNCE_WAIT
+    return precedes_address and now() >= self.refused_at + seconds
 end
 
 -- Returns a text if another machine has the floating address. Waits.
@@ -212,7 +207,7 @@ function Poller:poll()
             self.warning = ("the probe %s fails (%s), but %s"):format(name, detail, excuse)
         elseif refusal and self:postpone(name, refusal) then
             self.warning = ("%s is running, but the probe %s still fails: %s"):format(self.resource.name, name, detail)
-        elseif refusal and not refusals.is_general(refusal) and began >= self.refused_at + BOUNCE_WAIT then
+        elseif refusal and replies.find_scope(refusal) ~= "all" and began >= self.refused_at + BOUNCE_WAIT then
             return false, ("the probe %s fails: %s"):format(name, detail)
         elseif self:are_clients_overdue(began) then
             return false, "no answer at the floating address: " .. tostring(detail)

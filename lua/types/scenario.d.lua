@@ -767,10 +767,25 @@ function open_sessions() end
 ---@return ScenarioAction
 function idle_sessions() end
 
---- Makes them slow the service down, so that new connections wait four seconds.
+--- Makes them slow the service down, so that new connections wait ten seconds.
 ---@return ScenarioAction
 ---@package
 function busy_sessions() end
+
+--- Makes them download slowly, so that the service writes to the kernel's buffers only every 80 seconds.
+---@return ScenarioAction
+---@package
+function download_sessions() end
+
+--- Makes them work with processes of their own, which go on while the service hangs.
+---@return ScenarioAction
+---@package
+function forked_sessions() end
+
+--- Makes an SMTP server greet with 421 while they fill it.
+---@return ScenarioAction
+---@package
+function refuse_sessions() end
 
 --- Makes them fill the service, so that new connections get no answer.
 ---@return ScenarioAction

@@ -7,6 +7,7 @@
 ---@field request? string  what the probe sends, without a login. Any response passes, even an error.
 ---@field extra_request? string  the same in a second probe, because other protocols use the port, or servers log it
 ---@field full? string  how the response begins while the server has no free connection
+---@field refuses? boolean  while its `services` are full, they answer a new client with an error
 ---@field quiet_every? number  keeps that request rare; the first probe still finds a closed port at once
 ---@field services? string  the units and Windows services that usually listen there; proxies have no fixed port
 
@@ -38,12 +39,13 @@ local ROWS = {
     { port = 8443, name = "https", tls = "implicit", request = TLS },
     -- The HandshakeResponse41 of an unknown user. A missing login, as after a test of TLS, would count towards
     -- max_connect_errors. port_probes.make_query finds a hung process, so this is only for a hung server.
-    { port = 3306, name = "mysql", tls = "none", services = "mariadb mysql mysqld", quiet_every = 86400,
+    { port = 3306, name = "mysql", tls = "none", services = "mariadb mysql mysqld", quiet_every = 86400, refuses = true,
         extra_request = "\45\0\0\1\1\130\0\0\0\0\0\1\33" .. ("\0"):rep(23) .. "baton-probe\0\0" },
     -- A GSSENCRequest; unlike an SSLRequest, it is not logged.
-    { port = 5432, name = "postgres", tls = "starttls", request = "\0\0\0\8\4\210\22\48", services = "postgresql" },
+    { port = 5432, name = "postgres", tls = "starttls", request = "\0\0\0\8\4\210\22\48", services = "postgresql",
+        refuses = true },
     { port = 6379, name = "redis", request = "PING\r\n", services = "redis redis-server",
-        full = "-ERR max number of clients" },
+        full = "-ERR max number of clients", refuses = true },
     -- A query of the class CHAOS, which no server forwards (RFC 1035, 4.2.2; RFC 4892, 2.2).
     { port = 53, name = "dns", tls = "none", services = "named bind9 unbound dnsmasq",
         extra_request = "\0\30BA\0\0\0\1\0\0\0\0\0\0\7version\4bind\0\0\16\0\3" },

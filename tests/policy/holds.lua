@@ -26,6 +26,8 @@ local CAUSES = {
     { "futility.explain_silence", "unreachable", "R" },
     { "futility.explain_shared_requirement", "requirement", "R" },
     { "futility.explain_any_requirement", "requirement", "A" },
+    { "sessions.explain_few", "few_sessions", "FRA" },
+    { "sessions.explain_full_database", "outside_cause", "F" },
 }
 
 -- Returns the letters of the actions that are refused while only this function finds a cause.
@@ -43,8 +45,11 @@ local function list_refused(cause, hold, lifted)
     local list = { probes = {}, shared_requirements = {}, services = { smtp = {} }, uplink = "uplink",
         find_broken_resource = function() end, host = { is_hold_lifted = function(name) return name == lifted end } }
     local moves = holds.make_move_checks(list)
+    local function make_repair_check(tests)
+        return holds.make_repair_check(list, host.require "tables".join(holds.SESSIONS, tests))
+    end
     local checks = { F = moves.FailingOver, B = moves.FailingBack, P = moves.Standby,
-        R = holds.make_repair_check(list, holds.RESTART), A = holds.make_repair_check(list, holds.REPAIR) }
+        R = make_repair_check(holds.RESTART), A = make_repair_check(holds.REPAIR) }
     local refused = ""
     for letter in ("FBPRA"):gmatch "." do
         local passes, why, _, name = checks[letter]({ owns_group = true }, { active_node = { silent = false } })

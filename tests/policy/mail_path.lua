@@ -27,7 +27,8 @@ local function make_site(site)
         { name = "redis.service", unit = "redis.service", port = 6379 },
         { name = "signer.service", unit = "signer.service", probe_names = {} },
         { name = "webmail.service", unit = "webmail.service", optional = true },
-        not site.is_hot and postfix or nil, services = {}, probes = { smtp = {} } }
+        not site.is_hot and postfix or nil, services = {}, probes = { smtp = {}, check = { warning_code = 75 } },
+        host = { run_probe = function() return true, "", nil, site.new_reply or "ok" end } }
     list.judged, node.check = list, minihost.observed "ok"
     local made = host.require("mail_path").make_probes(list, "smtp", { config = "/etc/postfix", resource = postfix },
         site.room or 9, function() return false end)
@@ -115,7 +116,9 @@ test("a table's failure belongs to its server, unless that is only full or elsew
     contains(run "serves_signer", "true")
     node.check.reply = "full"
     contains(run "serves_mariadb", "true")
-    node.check.reply, site.table = "ok", "mysql:users.cf\n"
+    node.check.reply, site.new_reply = "ok", "full"
+    contains(run "serves_mariadb", "true")
+    site.new_reply, site.table = "ok", "mysql:users.cf\n"
     contains(run "serves_mariadb", "true")
 end)
 

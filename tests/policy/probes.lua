@@ -138,4 +138,18 @@ test("greylisting, a demand for a login and a full mailbox never fail", function
     end
 end)
 
+test("a greeting 421 is full only for a limit that applies to all clients", function()
+    local replies = minihost.new {}.require "replies"
+    for line, reply in pairs { ["421 Too many concurrent SMTP connections; please try again later."] = "full",
+        ["421 4.3.2 All server ports are busy"] = "full",
+        ["421 Too many concurrent SMTP connections from this IP address; please try again later."] = "deferred",
+        ["421 4.7.0 mail.test Error: too many connections from 10.9.0.3"] = "deferred",
+        ["421 4.7.0 mail.test Error: too many connections"] = "deferred" } do
+        equal({ replies.judge({ kind = "smtp" }, nil, { ok = true, code = 421, out = line }) }, { true, reply })
+    end
+    for line, reply in pairs { ["421 Too much load; please try again later."] = "full", ["421 closing"] = "busy" } do
+        equal(select(2, replies.judge({ kind = "smtp" }, nil, { failed = true, code = 421, out = line })), reply)
+    end
+end)
+
 minihost.finish()

@@ -43,6 +43,7 @@ struct slot_sessions {
     char error[GROUP_TEXT_MAX / 2]; /* its detail */
     bool are_served;                /* by the last answer, and no probe has passed since */
     int64_t full_ms;                /* when the service was last found full */
+    int64_t silence_ms;             /* since its last answer, when the probe last passed */
     char detail[GROUP_TEXT_MAX / 2];
 };
 
@@ -506,7 +507,7 @@ bool sessions_review(struct schedule_slot *slot, struct controller_observation *
 bool sessions_end(
     struct schedule_slot *slot, const struct policy_result *result,
     struct controller_observation *seen);
-/* Asks while the probe still waits, so that the status names a full service soon. */
+/* Asks while the probe still waits, so that the answer delays no repair. */
 void sessions_ask_early(struct schedule_slot *slot);
 void sessions_cancel(struct schedule_slot *slot);
 

@@ -52,6 +52,7 @@ enum hold_name : uint8_t {
     HOLD_CUT_OFF,
     HOLD_UNAVAILABLE,
     HOLD_OPEN_SESSIONS,
+    HOLD_FEW_SESSIONS,
     HOLDS
 };
 static_assert(HOLDS <= 64, "a set of holds is a uint64_t");

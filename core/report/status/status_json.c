@@ -136,7 +136,7 @@ static json_t *probe_to_json(
     if (warns) {
         set_boolean(probe, "warning", true);
     }
-    if (health->reply == GROUP_REPLY_CROWDED) {
+    if (health->reply == GROUP_REPLY_CROWDED || (warns && health->reply == GROUP_REPLY_FULL)) {
         set_boolean(probe, "full", true);
     } else if (
         warns &&

@@ -73,6 +73,7 @@ enum event_end {
     END_BROKEN,      /* the service responds with an error */
     END_NO_MAIL,     /* a mail server answers, and refuses the mail */
     END_GREYLISTED,  /* a mail server answers, and defers this client's mail */
+    END_FULL,        /* a mail server greets with its limit of connections */
     END_CLOSED,      /* the service closed a connection that was held open */
     END_NO_RESPONSE, /* no response before the deadline */
     END_TIMEOUT,     /* the request timed out */
@@ -377,7 +378,9 @@ enum event_end sessions_connect(const struct sim *sim, int node, int port);
 /* Returns how long a connection waits until the service accepts it. */
 int64_t sessions_delay_ms(const struct sim *sim, int node);
 /* Sets the output of probe/sessions.sh. */
-void sessions_build_output(struct sim *sim, struct event *event);
+void sessions_build_output(struct sim *sim, struct event *event, int port);
+/* Sets the output of probe/connections.sh. */
+void sessions_list_connections(struct sim *sim, struct event *event);
 
 /* mail.c. Answers the queries "mail.look" and "mail.list", and applies "mail.flush". */
 void mail_handle_request(struct sim *sim, struct event *event);

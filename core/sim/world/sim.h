@@ -180,11 +180,15 @@ enum sim_fault_kind {
     SIM_FENCE_WORKS,
     SIM_LOCAL_DATA, /* the service keeps its data in a file on the server that runs it */
     SIM_SHARED_DATA,
-    SIM_LOCAL_QUEUE,   /* a mail server that moves has its queue on each server */
-    SIM_OPEN_SESSIONS, /* clients keep sessions open, and use them all the time */
-    SIM_IDLE_SESSIONS, /* they only wait in those sessions */
-    SIM_BUSY_SESSIONS, /* they slow the service down, which still has room */
-    SIM_OVERLOAD,      /* they want more sessions than the service allows */
+    SIM_LOCAL_QUEUE,       /* a mail server that moves has its queue on each server */
+    SIM_OPEN_SESSIONS,     /* clients keep sessions open, and use them all the time */
+    SIM_IDLE_SESSIONS,     /* they only wait in those sessions */
+    SIM_BUSY_SESSIONS,     /* they slow the service down, which still has room */
+    SIM_DOWNLOAD_SESSIONS, /* they download slowly, so that the kernel feeds them from its buffers
+                            */
+    SIM_FORKED_SESSIONS, /* each has a process of its own, which works on while the service hangs */
+    SIM_REFUSE_SESSIONS, /* a full SMTP server greets with 421 */
+    SIM_OVERLOAD,        /* they want more sessions than the service allows */
     SIM_CLOSE_SESSIONS,
     SIM_VETO, /* a before-move hook rejects planned moves */
     SIM_NO_VETO,
@@ -201,7 +205,7 @@ enum sim_fault_kind {
     SIM_RESTORE_STORE_LATE, /* etcd is back; leases that ran out meanwhile expire at once */
     SIM_ROLL_BACK_STORE,    /* etcd reverts to its state before ownership was last granted */
 };
-#define SIM_FAULTS          109
+#define SIM_FAULTS          (SIM_ROLL_BACK_STORE + 1)
 #define SIM_SLOW_SERVICE_MS 10000 /* typical delay if a name server is down */
 
 struct sim_fault {
@@ -359,7 +363,7 @@ struct sim_address {
 };
 
 struct sim_sessions { /* see sessions.c */
-    bool are_wanted, are_too_many, are_idle, are_busy;
+    bool are_wanted, are_too_many, are_idle, are_busy, are_downloads, are_forked, are_refused;
     bool are_open; /* on `node`, since `opened_ms` */
     int node;
     int64_t opened_ms;
@@ -610,8 +614,9 @@ struct sim {
         bool was_shown;   /* the last answer to that check has named the file */
     } data;
     struct sim_sessions sessions;
-    bool has_local_queue;   /* see SIM_LOCAL_QUEUE */
-    sim_trace_fn *on_trace; /* callback for trace events; may be NULL */
+    uint16_t counted_port[8]; /* see sessions.c */
+    bool has_local_queue;     /* see SIM_LOCAL_QUEUE */
+    sim_trace_fn *on_trace;   /* callback for trace events; may be NULL */
     void *on_trace_arg;
     struct {         /* availability counters; sim_update_counters brings them up to date */
         int running; /* number of nodes that serve now */

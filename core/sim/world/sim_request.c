@@ -201,6 +201,9 @@ static void start_port_probe(
                                      : event->deadline_ms;
         }
     }
+    if (event->end == END_FULL) {
+        event->code = depth == WANTS_GREETING ? WORLD_FULL : 421;
+    }
     if (event->end == END_NO_RESPONSE) {
         event->accepted = true;
         event->value = port;

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #define WORLD_OUT_MAX 64
+#define FULL_GREETING "421 Too many concurrent SMTP connections; please try again later."
 #define SSH_LOST_MS   7000 /* ssh_pool.c closes a connection after this much silence */
 
 /* ---- Results ---- */
@@ -21,6 +22,7 @@ static enum world_outcome event_outcome(const struct event *event)
     case END_ANSWERED:
     case END_NO_MAIL:
     case END_GREYLISTED:
+    case END_FULL:
     case END_CLOCK:
     case END_ADDRESS_PRESENT:
     case END_OK_TEXT:
@@ -83,6 +85,8 @@ static const char *format_detail(
                    : "takes no mail: \"451 4.7.1 Service unavailable - try again later\"";
     case END_GREYLISTED:
         return "takes no mail from the controller: \"450 4.2.0 Greylisted\"";
+    case END_FULL:
+        return "takes no mail from the controller: \"" FULL_GREETING "\"";
     case END_CLOSED:
         return "the other end closed the connection";
     case END_VETO:
@@ -216,6 +220,9 @@ static void complete_request(struct sim *sim, struct event *ending)
         }
         if (event.end == END_NO_MAIL && event.code == 550) {
             result.out = "550 5.1.1 User unknown";
+            result.out_len = strlen(result.out);
+        } else if (event.end == END_FULL) {
+            result.out = FULL_GREETING;
             result.out_len = strlen(result.out);
         }
         result.follows_machine =

@@ -2,7 +2,7 @@
 # shellcheck disable=SC2016,SC2086  # a Go template; IDs are lists
 # Precedes probe/sessions.sh, and has its arguments. If a container publishes the port $1, on all addresses or on one of
 # $2 and $4, its clients are in the container's network: makes ss look there, and makes $1 the port inside.
-# Prints blind=1 if a runtime does not answer. Follows container/common.sh.
+# Prints container=PID then, and blind=1 if a runtime does not answer. Follows container/common.sh.
 BINDINGS='{{$pid := .State.Pid}}{{range $port, $all := .NetworkSettings.Ports}}{{range $all}}'
 BINDINGS=$BINDINGS'{{println $pid $port (json .)}}{{end}}{{end}}'
 
@@ -24,7 +24,8 @@ for runtime in docker podman; do
     inner=$(printf '%s\n' "$bindings" | find_inner_port "$1" "$2 $4")
     if [ -n "$inner" ]; then
         ss() { nsenter --target "${inner% *}" --net ss "$@"; }
-        set -- "${inner#* }" "$2" "$3"
+        set -- "${inner#* }" "$2" "$3" "$4" "${5:-}"
+        echo "container=${inner% *}"
         break
     fi
 done

@@ -61,6 +61,9 @@ holds client_path 'at(60, steal_address())' "failover begins"
 holds cut_off 'at(60, cut("controller", "gateway"), cut("controller", "server01"), crash "server01")' "not confirmed stopped"
 holds shared_outage 'at(30, fill_share()), at(60, break_service "server01")' "restart in place"
 
+use 'holds = { few_sessions = false }'
+plays 'at(30, forked_sessions()), at(60, hang_service "server01"), expect.logged("restart in place", { by = 98 }), ends(100)'
+
 # With a hot standby, the address moves although the standby's service fails too.
 hot='at(60, break_service("server01", "postfix"), break_service("server02", "postfix"))'
 RESOURCES=''

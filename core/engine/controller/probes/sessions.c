@@ -1,14 +1,13 @@
 /* A service that leaves a probe unanswered may only be full. So before such a failure counts, the
- * node's kernel is asked whether open sessions are still answered (lua/runtime/sessions.lua). While
- * they are, the group sees a pass with the reply `crowded`, and so has nothing to repair. */
+ * node's kernel is asked about the open sessions (lua/runtime/sessions.lua). While those show a
+ * full service, the group sees a pass with the reply `crowded`, and so has nothing to repair. */
 #include "base/text.h"
 #include "engine/controller/internal.h"
 
-#define ASK_MS      25000
-#define EARLY_MS    1000  /* a probe that has waited this long gets the question in advance */
-#define AGAIN_MS    5000  /* between two such questions */
-#define FULL_MS     30000 /* a probe that finds room for a moment does not end the state */
-#define HAS_NO_ROOM 1     /* the task's value; as in sessions.lua */
+#define ASK_MS   25000
+#define EARLY_MS 1000  /* a probe that has waited this long gets the question in advance */
+#define AGAIN_MS 5000  /* between two such questions */
+#define FULL_MS  30000 /* a probe that finds room for a moment does not end the state */
 
 static const struct group_health *get_health(const struct schedule_slot *slot)
 {
@@ -99,6 +98,7 @@ bool sessions_review(struct schedule_slot *slot, struct controller_observation *
     if (!is_unanswered(slot, seen) || !can_ask(slot) || !needs_question(slot, seen)) {
         sessions_cancel(slot);
         sessions->are_served = false;
+        sessions->silence_ms = seen->outcome == GROUP_OK ? 0 : sessions->silence_ms;
         if (seen->reply == GROUP_REPLY_OK && get_health(slot)->reply == GROUP_REPLY_CROWDED &&
             now_ms < sessions->full_ms + FULL_MS) {
             seen->reply = GROUP_REPLY_CROWDED;
@@ -135,20 +135,23 @@ bool sessions_end(
     bool has_failure = sessions->has_failure;
     /* A request that the service has accepted may be waiting for a backend, or just be slow. */
     bool may_have_room = !has_failure || (is_page(slot) && has_timed_out(slot, &sessions->failure));
-    bool is_overdue = has_failure || world_now_ms(c->world) - slot->began_ms >= SERVICE_OVERDUE_MS;
 
     sessions->task = NULL;
     sessions->has_failure = false;
     sessions->are_served =
-        result->outcome == GROUP_OK && (!may_have_room || result->value == HAS_NO_ROOM);
-    /* On a busy server, connections wait in the queue although the service has room. */
-    if (!sessions->are_served || !(is_overdue || was_just_full(c, slot->node))) {
+        may_have_room ? result->reply == GROUP_REPLY_CROWDED : result->outcome == GROUP_OK;
+
+    bool is_full = sessions->are_served && result->outcome == GROUP_OK;
+
+    /* Until the probe has failed, the service may be merely slow. */
+    if (!is_full || !(has_failure || was_just_full(c, slot->node))) {
         *seen = sessions->failure;
         return has_failure;
     }
-    if (is_overdue) {
+    if (has_failure || world_now_ms(c->world) - slot->began_ms >= SERVICE_OVERDUE_MS) {
         sessions->full_ms = world_now_ms(c->world);
     }
+    sessions->silence_ms = (int64_t)(1000 * result->value);
     text_copy(sessions->detail, sizeof sessions->detail, result->detail);
     *seen = (struct controller_observation){.node = slot->node,
                                             .probe = slot->probe,

@@ -109,8 +109,10 @@ static bool gather_evidence(struct controller *c, int node)
     for (int i = 0; i < g->rules.n_probes && !group_is_witnessed(g, node); i++) {
         int64_t sent_ms = find_failed_run_ms(c, node, i);
 
-        if (n->health.probe[i].passed_ms != 0) {
-            c->outage.passed_ms[i] = n->health.probe[i].passed_ms;
+        /* The probe of a full service passes for a while after the last answer in a session. */
+        if (n->health.probe[i].passed_ms != 0 && c->n_slots > 0) {
+            c->outage.passed_ms[i] =
+                n->health.probe[i].passed_ms - schedule_get_slot(c, node, i)->sessions.silence_ms;
         }
         if (sent_ms != 0) {
             add_source(e, c->outage.passed_ms[i], sent_ms);

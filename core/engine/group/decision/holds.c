@@ -138,8 +138,10 @@ static const struct hold_row rows[] = {
         "the service says promptly that it is unavailable", ACT_NOW},
     [HOLD_OPEN_SESSIONS] = {"open_sessions", HOLD_JUDGEMENT, FAILOVERS | HOLD_REPAIR,
         nullptr, nullptr,
-        "the service takes no new clients, but answers its open sessions",
-        "To end those sessions: baton restart GROUP", .needs_service = true},
+        "the service is full",
+        "To end its sessions: baton restart GROUP", .needs_service = true},
+    [HOLD_FEW_SESSIONS] = {"few_sessions", HOLD_JUDGEMENT, FAILOVERS | HOLD_REPAIR, nullptr, nullptr,
+        "the service answers only its open sessions, which are too few to fill it", ACT_NOW},
 };
 /* clang-format on */
 static_assert(countof(rows) == HOLDS);

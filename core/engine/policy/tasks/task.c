@@ -245,7 +245,7 @@ static void read_results(
         }
         result->more = more;
     }
-    if (root->entry == POLICY_PROBE) {
+    if (root->entry == POLICY_PROBE || root->entry == POLICY_SESSIONS) {
         result->reply = read_reply(co, root->nresults > 3 ? first + 3 : 0, result->outcome);
     }
     if (root->entry == POLICY_STATUS && root->nresults > 4 &&

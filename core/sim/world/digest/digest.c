@@ -254,13 +254,15 @@ uint64_t sim_hash_state(const struct sim *sim)
                       (uint64_t)address->missed << 10);
     }
     hash = digest_mix(
-        hash, (uint64_t)controller->hung << 8 | (uint64_t)controller->disk_full << 9 |
-                  (uint64_t)sim->veto << 10 | (uint64_t)controller->killed << 11 |
-                  (uint64_t)(sim->unsafe.at_ms >= 0) << 12 | (uint64_t)sim->fence_is_blind << 13 |
-                  (uint64_t)sim->data.is_local << 14 | (uint64_t)sim->data.was_shown << 15 |
-                  (uint64_t)sim->fence << 16 | (uint64_t)sim->sessions.are_open << 32 |
-                  (uint64_t)sim->sessions.are_too_many << 33 |
-                  (uint64_t)sim->sessions.are_idle << 34 | (uint64_t)sim->has_local_queue << 40);
+        hash,
+        (uint64_t)controller->hung << 8 | (uint64_t)controller->disk_full << 9 |
+            (uint64_t)sim->veto << 10 | (uint64_t)controller->killed << 11 |
+            (uint64_t)(sim->unsafe.at_ms >= 0) << 12 | (uint64_t)sim->fence_is_blind << 13 |
+            (uint64_t)sim->data.is_local << 14 | (uint64_t)sim->data.was_shown << 15 |
+            (uint64_t)sim->fence << 16 | (uint64_t)sim->sessions.are_open << 32 |
+            (uint64_t)sim->sessions.are_too_many << 33 | (uint64_t)sim->sessions.are_idle << 34 |
+            (uint64_t)sim->sessions.are_downloads << 35 | (uint64_t)sim->sessions.are_forked << 36 |
+            (uint64_t)sim->sessions.are_refused << 37 | (uint64_t)sim->has_local_queue << 40);
     if (sim->shared) {
         const struct sim_instance *second = &sim->instance[SIM_CONTROLLER2];
 

@@ -3,6 +3,7 @@
 #include "base/names.h"
 #include "sim/world/internal.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define WRITE_TIMED_OUT 124 /* the exit code of limit.sh */
@@ -202,8 +203,10 @@ static bool query_facts(
         list_local_files(sim, event);
     } else if (strcmp(action, "links") == 0) { /* as in entrances/list.sh */
         memory_replace_string(&event->payload->out, "searched\n");
-    } else if (strcmp(action, "sessions") == 0) {
-        sessions_build_output(sim, event);
+    } else if (strncmp(action, "sessions:", 9) == 0) {
+        sessions_build_output(sim, event, (int)strtol(action + 9, nullptr, 10));
+    } else if (strcmp(action, "connections") == 0) {
+        sessions_list_connections(sim, event);
     } else if (strncmp(action, "mail.", 5) == 0) {
         mail_handle_request(sim, event);
     } else if (strcmp(action, "resolver") == 0) { /* as in mail/resolver.pl */

@@ -494,6 +494,9 @@ static void apply_global_fault(struct sim *sim, enum sim_fault_kind kind)
     case SIM_OPEN_SESSIONS:
     case SIM_IDLE_SESSIONS:
     case SIM_BUSY_SESSIONS:
+    case SIM_DOWNLOAD_SESSIONS:
+    case SIM_FORKED_SESSIONS:
+    case SIM_REFUSE_SESSIONS:
     case SIM_OVERLOAD:
     case SIM_CLOSE_SESSIONS:
         sessions_apply_fault(sim, kind);

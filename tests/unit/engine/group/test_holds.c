@@ -277,6 +277,7 @@ static const struct {
     [HOLD_CUT_OFF] = {"flbp...", nullptr},
     [HOLD_UNAVAILABLE] = {"......r", nullptr},
     [HOLD_OPEN_SESSIONS] = {"fl....r", nullptr},
+    [HOLD_FEW_SESSIONS] = {"fl....r", nullptr},
 };
 static_assert(countof(expected) == HOLDS);
 

@@ -1042,6 +1042,7 @@ TEST(every_fault_has_a_case)
     seen[SIM_MISDIRECT_FENCE] = seen[SIM_DELAY_FENCE] = seen[SIM_MIGRATE] = true;
     /* These are in tests/scenario/load. */
     seen[SIM_OPEN_SESSIONS] = seen[SIM_IDLE_SESSIONS] = seen[SIM_BUSY_SESSIONS] = true;
+    seen[SIM_DOWNLOAD_SESSIONS] = seen[SIM_FORKED_SESSIONS] = seen[SIM_REFUSE_SESSIONS] = true;
     seen[SIM_OVERLOAD] = seen[SIM_CLOSE_SESSIONS] = true;
     seen[SIM_POSTPONE] = true;     /* has its own test below */
     seen[SIM_HANG_WATCHER] = true; /* tests/scenario/self-fencing/hung-watcher.lua */
@@ -2001,6 +2002,11 @@ static const struct text_case {
     {{.kind = SIM_OPEN_SESSIONS}, "open_sessions()", "clients work in open sessions"},
     {{.kind = SIM_IDLE_SESSIONS}, "idle_sessions()", "clients wait in open sessions"},
     {{.kind = SIM_BUSY_SESSIONS}, "busy_sessions()", "clients keep the server busy"},
+    {{.kind = SIM_DOWNLOAD_SESSIONS}, "download_sessions()", "clients download slowly"},
+    {{.kind = SIM_FORKED_SESSIONS},
+     "forked_sessions()",
+     "clients work with processes of their own"},
+    {{.kind = SIM_REFUSE_SESSIONS}, "refuse_sessions()", "a full SMTP server will greet with 421"},
     {{.kind = SIM_OVERLOAD}, "overload()", "clients want more sessions than the service allows"},
     {{.kind = SIM_CLOSE_SESSIONS}, "close_sessions()", "the clients close their sessions"},
     {{.kind = SIM_VETO}, "veto()", "a hook vetoes planned moves"},
