@@ -12,7 +12,7 @@ local findings = {}
 findings.OPTIONAL = "optional-"
 
 local PORT_FINDINGS = tables.to_set { "address", "certificate", "firewall", "queue", "replica" }
-local COMMON_DIRECTORIES = tables.to_set { "", "/etc", "/home", "/mnt", "/opt", "/srv", "/usr", "/usr/local", "/var",
+local COMMON_DIRECTORIES = tables.to_set { "/etc", "/home", "/mnt", "/opt", "/srv", "/usr", "/usr/local", "/var",
     "/var/lib", "/var/local", "/var/opt", "/var/spool" }
 
 --- Returns the places whose data moves with the service: the share, and the directories of the disks.
@@ -85,7 +85,7 @@ function findings.list_directories(files)
     local directories = {}
     for _, file in ipairs(files) do
         local parent = file:match "^(.*)/"
-        local is_common = COMMON_DIRECTORIES[parent] and not file:find "/$"
+        local is_common = parent == "" or COMMON_DIRECTORIES[parent] and not file:find "/$"
         directories[is_common and file or parent] = true
     end
     return tables.list_keys(directories)

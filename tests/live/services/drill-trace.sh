@@ -382,7 +382,7 @@ begin '... and none whose share was unmounted lazily, once it is mounted again'
 mkdir -p /opt/export/db && mount --bind /opt/export /srv/share
 run 'exec 3>/srv/share/db/data; echo x >&3'
 umount -l /srv/share
-compare "$(list_local_files)" /
+compare "$(list_local_files)" /db/
 mount --bind /opt/export /srv/share
 compare "$(list_local_files)" ''
 umount -l /srv/share
