@@ -82,3 +82,9 @@ says '^server02 serves' simulate baton.xml crash server01 && has 'baton.xml:\d+:
 write 'return policy {
     only_if = function(node) --[[ return ]] end }'
 says 'must return true or false' policy check policy.lua --config baton.xml
+
+# The probes of a fence agent are the library's, and raise no warning.
+write 'return policy {}'
+plugs=$(printf '<set node="%s" name="plug" value="%s"/>' server0{1,1,2,2})
+sed -i "s,<fence kind=\"hook\"/>,<fence kind=\"agent\" agent=\"fence_dummy\">$plugs</fence>," baton.xml
+is_strict || fail "a fence agent: $(cat output)"

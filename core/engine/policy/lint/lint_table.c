@@ -106,7 +106,8 @@ static void check_probe(struct lint *lint, int i)
             date_format_duration(probe->timeout_ms * rules->fall, fall, sizeof fall));
     }
     if (rules->fall == 1 && rules->role != GROUP_ROLE_ALERT && rules->role != GROUP_ROLE_FENCE &&
-        rules->role != GROUP_ROLE_CARRIER && (lint->read_by_health >> i & 1) != 0) {
+        rules->role != GROUP_ROLE_POWER && rules->role != GROUP_ROLE_CARRIER &&
+        (lint->read_by_health >> i & 1) != 0) {
         lint_warn(
             lint, place,
             "probe %s: with fall = 1 a single lost answer makes a node unhealthy; use 2 or more",
