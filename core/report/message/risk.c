@@ -175,6 +175,15 @@ static bool awaits_findings(
            get_age_ms(warning->began_ms, warning->seen_ms) < ROUND_MS;
 }
 
+/* Servers get an upgrade one after the other, and unattended-upgrades picks a minute of an hour. */
+static int64_t choose_delay_ms(const json_t *problem)
+{
+    bool may_be_upgrade = member_equals(problem, "item", "same-software") ||
+                          member_equals(problem, "item", READINESS_OPTIONAL "same-software");
+
+    return may_be_upgrade || needs_reminder(problem) ? MESSAGE_REMINDER_MS : DELAY_MS;
+}
+
 static void add_problem(
     struct topics *open, const struct controller *controller, const json_t *status,
     const json_t *problem, int64_t wall_ms)
@@ -223,8 +232,7 @@ static void add_problem(
     warning->rank = rank_problem(status, problem);
     text_copy(warning->item, sizeof warning->item, item);
     text_copy(warning->cause, sizeof warning->cause, cause);
-    if (get_age_ms(warning->began_ms, wall_ms) >=
-            (needs_reminder(problem) ? MESSAGE_REMINDER_MS : DELAY_MS) &&
+    if (get_age_ms(warning->began_ms, wall_ms) >= choose_delay_ms(problem) &&
         !awaits_failure(open, group, server, warning) && !is_interrupted_by_plan(status) &&
         !awaits_findings(controller, problem, warning)) {
         warning->is_due = true;

@@ -301,3 +301,13 @@ TEST_EACH(the_verdict_of_a_drill_is_that_of_its_row_and_message, COUNT(drills))
         "%s", list_subjects(texts));
     json_decref(texts);
 }
+
+TEST(servers_have_an_hour_to_get_the_same_upgrade)
+{
+    json_t *texts = messages_play(&(struct messages_story){
+        nullptr, CHECKS "at(60, fail_check('server02', 'same-software'))", 4500, nullptr});
+
+    ck_assert_msg(json_array_size(texts) == 1, "%s", list_subjects(texts));
+    ck_assert_msg(find_message(texts, "*at risk*", 3660) == 0, "%s", list_subjects(texts));
+    json_decref(texts);
+}
