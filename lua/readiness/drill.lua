@@ -189,8 +189,8 @@ function Drill:observe(standby, only_observes, seconds)
     if not only_observes then
         self.endpoints = list_endpoints(self.list, active, ports)
         set_lost_ports(record, standby, {})
-    elseif not (record.observations.seen.gap or record.observations.seen.untraceable) then
-        record.observations:update { glimpses = {} } -- A person has asked for a new look.
+    elseif not record.observations.seen.gap then -- A person has asked for a new look.
+        record.observations:update { glimpses = {}, lasting_files = {} }
     end
     local found = drill_checks.list_findings(self.list, standby, true)
     return true, detail, table.concat(tables.list_field(found, "text"), "\n")

@@ -114,8 +114,9 @@ local function select_used(model, found, lacks, services)
     local used = {}
     for _, lack in ipairs(lacks) do
         local use = uses[lack.number]
-        local is_default = lack.answer == "other" and findings.is_covered(lack.path, STATE_DIRECTORIES)
-        local is_used = use == "named" or use == "open" or use == "behind" and is_default
+        local is_default = use == "behind" and findings.is_covered(lack.path, STATE_DIRECTORIES)
+        local replaces_directory = lack.answer == "other" and (is_default or use == "inside")
+        local is_used = use == "named" or use == "open" or replaces_directory
         if is_used and lack.answer ~= "alike" then -- The file server may have two names.
             table.insert(used, lack)
         end

@@ -110,28 +110,50 @@ local function note_files(key, node, files)
     return since
 end
 
---- Returns the paths that are known to hold data, and the evidence for one of them.
+--- Returns the lasting files: those of this look, and the earlier ones that are still local. A service may open its
+--- database only for a request, and must not fail over because the last look has missed that. Waits.
+---@param list ResourceList
+---@param key string  as for note_files
+---@param node Node
+---@param present string[]
+---@return string[]
+local function update_lasting(list, key, node, present)
+    local store = list:get_start_record().observations
+    local earlier = (store.seen.lasting_files or {})[key] or {}
+    local moved = earlier[1] and tracer.list_moved({ list = list }, node, earlier) or {}
+    local lasting = {}
+    for _, path in ipairs(tables.join(earlier, present)) do
+        local has_ended = moved[path] and not tables.contains(present, path) or findings.is_accepted(path)
+        if #lasting < PLACES_MAX and not (has_ended or tables.contains(lasting, path)) then
+            table.insert(lasting, path)
+        end
+    end
+    if table.concat(lasting, "\n") ~= table.concat(earlier, "\n") then
+        store:update { lasting_files = tables.fill({ [key] = lasting }, store.seen.lasting_files or {}) }
+    end
+    return lasting
+end
+
+--- Returns the paths that are known to hold data, and the evidence for them. Waits.
+---@param list ResourceList
 ---@param key string  as for note_files
 ---@param node Node
 ---@param files OpenFile[]
 ---@param known string[]  the places that an observation, or an earlier result, has shown to hold data
 ---@return string[], DataEvidence
-local function select_data(key, node, files, known)
+local function select_data(list, key, node, files, known)
     local since = note_files(key, node, files)
-    local data, best = {}, "glimpsed"
+    local configured, present = {}, {}
     for _, file in ipairs(files) do
-        local evidence = "glimpsed"
         if not file.id then
-            evidence = "configured"
+            table.insert(configured, file.path)
         elseif wall() - since[file.id] >= LASTING_AFTER or findings.is_covered(file.path, known) then
-            evidence = "lasting"
-        end
-        if data_findings.is_known(evidence) and not tables.contains(data, file.path) then
-            table.insert(data, file.path)
-            best = evidence
+            table.insert(present, file.path)
         end
     end
-    return data, best
+    local lasting = update_lasting(list, key, node, present)
+    local data = tables.list_keys(tables.to_set(tables.join(configured, lasting, present)))
+    return data, configured[1] and "configured" or "lasting"
 end
 
 --- Returns the directories that the check asks about. Most looks miss a passing file, so a question that ended with the
@@ -181,8 +203,9 @@ end
 ---@return Advice
 local function advise_moving(list, places)
     local named = { table.unpack(places, 1, math.min(#places, NAMED_MAX)) }
-    return { "move %s to %s, and configure that on all servers", advice_text.join(named, ", "),
-        { findings.list_storage(list)[1] or 'a shared disk or a share (<share path="…"/> in the group)' } }
+    return { "move %s to %s, and configure that on all servers. Then run: baton drill %s --observe",
+        advice_text.join(named, ", "),
+        { findings.list_storage(list)[1] or 'a shared disk or a share (<share path="…"/> in the group)' }, group.name }
 end
 
 ---@param list ResourceList
@@ -191,8 +214,7 @@ end
 local function report_glimpses(list, places)
     local text = ("the service has had a file open for writing in %s, which a move would leave behind")
         :format(format_paths(places))
-    local advice = { "%s. Then run: baton drill %s --observe", advise_moving(list, places), group.name }
-    return data_findings.report("glimpsed", text, advice, places)
+    return data_findings.report("glimpsed", text, advise_moving(list, places), places)
 end
 
 --- Returns the places that the check need not see twice: those of the last trace, and those of its open finding.
@@ -219,7 +241,7 @@ local function check_data(list, active)
         return data_findings.get_grade "hidden", hidden, { HIDDEN_ADVICE }
     end
     local known = list_known_places(list:get_start_record().observations)
-    local data, evidence = select_data(NAME, active, files, known)
+    local data, evidence = select_data(list, NAME, active, files, known)
     local asked = update_questions(list, NAME, active, files)
     if data[1] then
         local text = ("a move would leave behind what the service writes on %s: %s")
@@ -241,7 +263,8 @@ local function check_optional_data(list, active)
     for _, r in ipairs(service_processes.list_services(list, true)) do
         local result, files = fetch_files(list, active, { r })
         if result.ok then
-            local data = select_data(name .. " " .. r.name, active, files, optional_data.list_places(store, r.name))
+            local known = optional_data.list_places(store, r.name)
+            local data = select_data(list, name .. " " .. r.name, active, files, known)
             optional_data.set(store, r.name, active, "open", data)
             all_files = tables.join(all_files, files)
         elseif result.code ~= NO_PROCESSES then

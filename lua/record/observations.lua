@@ -32,6 +32,7 @@ local TRACE_LISTS = { "users", "host_paths", "writes", "rereads", "namesakes", "
 ---@field check_findings? table<string, string>  see data_findings.lua
 ---@field check_subjects? table<string, string[]>  likewise
 ---@field glimpses? table<string, string[]>  by check: the directories that it asks about; see open_files.lua
+---@field lasting_files? table<string, string[]>  by check and service: the files that two looks have seen; likewise
 ---@field optional_links? table<string, table<string, string>>  by node and resource: why it can't start there
 ---@field optional_data? table<string, OptionalData>  see optional_data.lua
 ---@field failures? table<string, StandingFailure>  see standing.lua

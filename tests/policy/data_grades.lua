@@ -9,7 +9,10 @@ local function make_site(world)
         if request.query == "local_files" then
             return type(world.files) == "table" and world.files or { out = world.files }
         end
-        return { out = command:find "is_on_storage" and world.moved or world[request.node.name] }
+        if command:find "is_on_storage" then -- The paths follow six other words.
+            return { out = world.has_moved and ("1\n2\n"):sub(1, 2 * (#request.command - 6)) or "" }
+        end
+        return { out = world[request.node.name] }
     end }
     host.require("setting_values").values.accepted = world.accepted
     local site = { host = host, binding = {}, one = host.node("one", { owns_group = true }), two = host.node "two" }
@@ -59,7 +62,7 @@ test("a question ends when its directory has moved, and accepts no directory of 
     local world = { files = "open 1 /var/lib/shop.db\n" }
     local site = make_site(world)
     contains(select(2, site.run("local-data", 0)), "baton accept mail /var/lib/shop.db")
-    world.files, world.moved = "", "1\n"
+    world.files, world.has_moved = "", true
     equal(site.look(600), "pass")
 end)
 
@@ -76,7 +79,9 @@ test("the same file bars after two minutes, across restarts, but not on another 
     world.files = { code = 1 }
     equal({ site.look(260), make_site(world).is_barred() }, { "fail", true })
     world.files = ""
-    equal({ site.look(290), site.is_barred() }, { "question", false })
+    equal({ site.look(290), site.is_barred() }, { "fail", true }, "a closed file is still data")
+    world.has_moved = true
+    equal({ site.look(320), site.is_barred() }, { "pass", false })
 end)
 
 test("a configured place, a hidden file, and a place that a trace has shown need one look", function()
@@ -101,7 +106,7 @@ test("a finding that 4.0 has stored bars until a look sees no data", function()
     make_site(world).store:update { check_findings = { [" local-data"] = "a move would leave behind" } }
     local site = make_site(world)
     equal({ site.is_barred(), site.look(0), site.is_barred() }, { true, "fail", true })
-    make_site(world).store:update { check_subjects = {}, glimpses = {} }
+    make_site(world).store:update { check_subjects = {}, glimpses = {}, lasting_files = {} }
     world.files = ""
     site = make_site(world)
     equal({ site.look(30), site.is_barred() }, { "pass", false })

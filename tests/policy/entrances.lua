@@ -37,6 +37,7 @@ test("only a path that the service uses bars a move", function()
         ["same named"] = true, ["unread named"] = "skipped", ["alike open"] = "question",
         ["other named"] = "local", ["missing named"] = "local", ["absent named"] = "local", ["missing open"] = "local",
         ["other behind"] = "local", ["missing behind"] = "question", ["other unused"] = "question",
+        ["other inside"] = "local", ["missing inside"] = "question",
     } do
         state.compare, state["uses db.service"] = { out = case:match "^%l+" .. "\n" },
             { out = case:match "%l+$" .. "\ncomplete\n" }

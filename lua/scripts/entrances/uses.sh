@@ -4,6 +4,7 @@
 #
 #   named      the services' settings name the path, something below it, or a link that leads through it
 #   open       they have a file open below the path, which is then a mount point
+#   inside     the path is in a directory that their settings name
 #   behind     they have a file open where the path leads. They may have got there by another name
 #   unused     none of these
 #
@@ -51,15 +52,23 @@ function add(set, path) {
 }
 function read_setting(line, words, i) {
     if (line ~ /home_mailbox *= *[^ ]|^ *mail_.*[=: ](~|%h|%[{]home[}])\//) has_home_mail = 1
-    # These are paths of URLs.
-    if (tolower(line) ~ /^[ <]*(location|proxypass|redirect|rewrite)/) return
+    # These have paths of URLs, or prose.
+    if (tolower(line) ~ /^[ <]*(location|proxypass|redirect|rewrite|try_files|return|comment|acl |handle)/) return
+    gsub(/[.+] *["\047]\/[^"\047]*/, "", line) # A program appends these to another path.
     sub(/^ *(Script)?Alias +[^ ]+/, "", line)
     for (i in is_odd) if (index(line, path[i])) add(named, path[i])
     for (i = split(line, words, /[^A-Za-z0-9\/._@+~*})-]+/); i > 0; i--) {
         sub(/^-/, "", words[i])
         sub(/[)}]+$/, "", words[i])
-        if (words[i] !~ /^\/\/[^\/]/) add(named, words[i])
+        if (words[i] ~ /^\/\/[^\/]/) continue
+        add(named, words[i])
+        sub(/\/+$/, "", words[i])
+        if (words[i] ~ /^\/[^\/]+\/./) directories[words[i]]
     }
+}
+function is_inside(path) {
+    while (sub(/\/[^\/]*$/, "", path)) if (path in directories && path !~ /^\/(var\/(lib|spool)|usr\/local)$/) return 1
+    return 0
 }
 /^[^\t]*\t/ && !/^(path|target|real|open) / { read_setting(substr($0, index($0, "\t") + 1, 2000)); next }
 { subject = substr($0, length($1) + 2) }
@@ -76,6 +85,7 @@ END {
     for (i = 1; i <= count; i++) {
         if (path[i] in named) print "named"
         else if (path[i] in opened) print "open"
+        else if (is_inside(path[i])) print "inside"
         else if (real[i] in opened) print "behind"
         else print "unused"
     }

@@ -3,7 +3,8 @@
 # select_temporary "UNIT…": filters absolute paths of files, without links and with \1 for a newline. Prints those that
 # the system declares temporary. A declaration that can't be read makes nothing temporary. The declarations are:
 #
-# - a sticky directory that all may write to, except in /var/mail and /var/spool;
+# - a sticky directory that all may write to, except in /var/mail and /var/spool. The subdirectories of one at the top,
+#   such as /data, are those of services, and don't count;
 # - a directory with the file CACHEDIR.TAG; see https://bford.info/cachedir/
 # - CacheDirectory=, LogsDirectory= and RuntimeDirectory= of the units; see systemd.exec(5)
 # - a line of tmpfiles.d(5) that removes the file, at boot or by its age.
@@ -33,6 +34,7 @@ list_unit_directories() {
 # A rule of tmpfiles.d has one of these effects on what is below its path:
 #
 #   removes   it is removed at boot. So is the path itself, except with the type D
+#   unlinks   none, but a file at the path itself is removed at boot
 #   ages      it is removed by its age. With "~", the files directly in the directory are not
 #   keeps     the age of a directory above does not apply, because the path has a line of its own
 SELECT_TEMPORARY='
@@ -53,9 +55,10 @@ function to_expression(glob) {
 function add_rule(type, path, age, effect) {
     path = expand(path, type)
     if (type !~ /^[dDevqQCxrR]$/ || path !~ /^\/[^%\\]*$/) return
-    effect = age == "" || age == "-" || type == "x" ? "keeps" : "ages"
+    effect = age == "" || age == "-" || age ~ /infinity/ || type == "x" ? "keeps" : "ages"
     if (effect == "ages" && age ~ /^~/) effect = "ages~"
-    if (type ~ /[DrR]/) effect = "removes"
+    if (type ~ /[DR]/) effect = "removes"
+    if (type == "r") effect = "unlinks"
     if (type ~ /[exrR]/ && path ~ /[*?]|\[.*]/) {
         globs[++glob_count] = to_expression(path)
         glob_effect[glob_count] = effect
@@ -80,13 +83,14 @@ function get_effect(path, i, effect) {
     }
     return known[path] = effect
 }
-function is_temporary(file, path, effect, is_kept, is_sticky, is_spooled) {
+function is_temporary(file, path, effect, is_kept, is_top, is_sticky, is_spooled) {
     for (path = file; path != ""; path = get_parent(path)) {
         effect = get_effect(path)
-        if (path in declared || effect == "removes") return 1
+        if (path in declared || effect == "removes" || (effect == "unlinks" && path == file)) return 1
         if (effect == "keeps" || (effect == "ages~" && path == get_parent(file))) is_kept = 1
         if (effect ~ /^ages/ && !is_kept && path != file) return 1
-        if (path in sticky) is_sticky = 1
+        is_top = path ~ /^(\/mnt|\/media)?\/[^\/]*$/ && path != "/tmp"
+        if (path in sticky && (!is_top || path == get_parent(file))) is_sticky = 1
         if (path in spool) is_spooled = 1
     }
     return is_sticky && !is_spooled

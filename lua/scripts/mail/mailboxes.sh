@@ -46,9 +46,10 @@ print_place() {
     fi
 }
 
-# A client's first visit moves the mail from new to cur.
+# A client moves the mail from new to cur, and makes folders.
 is_unread_maildir() {
-    [ -d "$1/new" ] && [ -z "$(find -H "$1/cur" -mindepth 1 -print -quit 2>/dev/null)" ]
+    [ -d "$1/new" ] && traces=$(find -H "$1" -mindepth 1 \( -path '*/cur/*' -o -name subscriptions -o -type d -name '.*' \) \
+        -print -quit 2>/dev/null) && [ -z "$traces" ]
 }
 
 # print_homes SETTING SUFFIX [optional]: for the system's users. An administrator who has no mailbox may have a local

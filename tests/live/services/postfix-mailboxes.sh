@@ -154,7 +154,7 @@ fi
 mark_maildir() { postfix_config=$work dovecot_config='' sh -c "$script" sh '' | cut -f4; }
 mkdir -p "$work"/anna/Maildir/{new,cur} && : >"$work/anna/Maildir/new/1"
 expect local '' '' mydestination=baton.test home_mailbox=Maildir/
-marks=$(mark_maildir && mv "$work"/anna/Maildir/{new/1,cur} && mark_maildir)
+marks=$(cd "$work/anna/Maildir" && mark_maildir && mkdir .Archive && mark_maildir && rmdir .Archive && mv new/1 cur && mark_maildir)
 [ "$marks" = unread ] || { echo "the Maildir's marks: $marks" && failed=$((failed + 1)); }
 
 # Relays
