@@ -83,8 +83,8 @@ function session_count.estimate(node, earlier)
         return nil
     end
     local most = { open = 0, here = 0 }
-    for port, number in result.out:gmatch "(%d+) (%d+)" do
-        port, number = tonumber(port), tonumber(number)
+    for digits, text in result.out:gmatch "(%d+) (%d+)" do
+        local port, number = tonumber(digits), tonumber(text) or 0
         if tables.contains(earlier.ports, port) then
             most.open = most.open + number
         end

@@ -88,7 +88,7 @@ end
 -- The ports -----------------------------------------------------------------------------------------------------
 
 -- The kernel accepts a connection for a full service too.
----@param p Probe
+---@param p table  a probe
 ---@return boolean
 local function needs_answer(p)
     local only_connects = p.kind == "tcp" and not (p.send or p.expect)
@@ -118,9 +118,11 @@ local function list_ports(list, node)
     end
     for name, p in pairs(list.probes) do
         local r = list.judged[owners[name]]
-        local port = needs_answer(p) and list.host.find_port(p, node)
+        local port
         if p.is_local and r then
             port = r.port
+        elseif needs_answer(p) then
+            port = list.host.find_port(p, node)
         end
         if port and not by_port[port] then
             by_port[port] = { port = port, names = {}, refuses = false }

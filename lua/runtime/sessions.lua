@@ -270,9 +270,10 @@ end
 ---@return Resource?
 local function find_full_database(list, node)
     local function says_full(name) return node[name].reply == "full" end
-    return tables.find(list.judged, function(r)
+    local function is_full_database(r)
         return known_ports.get(r.port).refuses and not r.optional and tables.find(r.probe_names, says_full)
-    end)
+    end
+    return (tables.find(list.judged, is_full_database))
 end
 
 --- Explains that the node's services answer with errors because their database is full. A move would end its sessions,

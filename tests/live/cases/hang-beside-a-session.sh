@@ -39,6 +39,8 @@ lab_configure
 lab_serve_on server01 >/dev/null
 require "batond starts" lab_start_batond
 require "server01 serves" settles_on server01
+# The lab's client of PostgreSQL keeps its session, and so can't judge what new clients get.
+[ "$2" = nginx ] || lab_stop_client
 
 has_answers() { [ "$(wc -l <"$LAB_DIR/session")" -ge "$1" ]; }
 has_begun() { lab_log_has 'restart in place on server01 begins'; }
