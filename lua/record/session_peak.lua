@@ -19,6 +19,9 @@ local EVERY   = 4  -- between two estimates
 local PAUSE   = 10 -- after counts that have not raised the peak
 local FAILED  = 60 -- after a count without a result
 local PENDING = 60 -- for which a count waits for a probe
+local QUIET   = 4  -- a probe that has not passed for this long is a quiet one, and gets an extra run
+local EXTRA   = 60 -- between two such runs, which the service may log
+local WAIT    = 2  -- for the answer to one
 
 ---@class SessionPeak: SessionNumbers
 ---@field started? number  of the resource; see ResourceStatus
@@ -33,10 +36,11 @@ local PENDING = 60 -- for which a count waits for a probe
 ---@field due number
 ---@field started? number  of the resource, at its last status
 ---@field admitted? number  when the last probe began that the service has taken
+---@field probed? number  when the last extra run began
 ---@field last? SessionCount
 ---@field first? SessionCount  waits for a probe, and then for a second count
 
-local NONE = { open = 0, here = 0 }
+local LEAST = { open = 1, here = 1 } -- One session fills no service.
 
 local watched ---@type WatchedPort[]?
 local states = {} ---@type table<string, PortState>  by node and port
@@ -51,7 +55,7 @@ end
 ---@param port integer
 ---@return SessionPeak
 local function get_peak(node, port)
-    return standing.get("subjects", make_subject(port), node) or NONE
+    return standing.get("subjects", make_subject(port), node) or LEAST
 end
 
 ---@param node Node
@@ -140,14 +144,20 @@ end
 
 -- Learning ------------------------------------------------------------------------------------------------------
 
+---@param reply string?
+---@return boolean
+local function is_admission(reply)
+    local meaning = replies.MEANINGS[reply or "none"]
+    return meaning.outcome == "pass" and not meaning.error
+end
+
 ---@param node Node
 ---@param entry WatchedPort
 ---@param state PortState
 local function track_probes(node, entry, state)
     for _, name in ipairs(entry.names) do
         local seen = node[name]
-        local meaning = replies.MEANINGS[seen.reply]
-        if seen.last == "ok" and not seen.resting and meaning.outcome == "pass" and not meaning.error then
+        if seen.last == "ok" and not seen.resting and is_admission(seen.reply) then
             state.admitted = math.max(state.admitted or -math.huge, now() - seen.seen_for - seen.latency)
         end
     end
@@ -201,7 +211,7 @@ end
 ---@param state PortState
 local function learn(node, port, state)
     local first = state.first
-    if first and state.admitted and state.admitted > first.at then
+    if first and state.admitted and state.admitted >= first.at then
         local second = session_peak.count(node, port)
         local has_risen = second and raise(node, port, find_lasting(first, second))
         state.first, state.due = nil, now() + (has_risen and 0 or PAUSE)
@@ -225,6 +235,26 @@ local function learn(node, port, state)
     end
 end
 
+-- Spares a count the wait for a quiet probe. Waits.
+---@param list ResourceList
+---@param node Node
+---@param entry WatchedPort
+---@param state PortState
+local function probe_early(list, node, entry, state)
+    local name = tables.find(entry.names, function(other)
+        return not list.probes[other].role and node[other].last == "ok" and is_admission(node[other].reply)
+    end)
+    local began = now()
+    if not name or began - state.admitted < QUIET or began < (state.probed or -math.huge) + EXTRA then
+        return
+    end
+    state.probed = began
+    local reply = deadline(WAIT, function() return (select(4, list.host.run_probe(list.probes[name], node))) end)
+    if is_admission(reply) then
+        state.admitted = began
+    end
+end
+
 --- Keeps the peaks of a node current. Call this after each status check. Waits.
 ---@param list ResourceList
 ---@param node Node
@@ -244,6 +274,9 @@ function session_peak.track(list, node, status)
         track_probes(node, entry, state)
         if may_learn and state.admitted and not entry.refuses then
             learn(node, entry.port, state)
+            if state.first then
+                probe_early(list, node, entry, state)
+            end
         end
     end
 end

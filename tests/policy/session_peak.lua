@@ -28,11 +28,16 @@ local function make_service(fields, kept)
     local list = { probes = { port = service.probe },
         judged = { { name = service.name, port = service.probe.port, probe_names = { "port" } } },
         host = { operation_on = function() end, has_busy_server = function() end,
-            find_port = function(p) return p.port end } }
+            find_port = function(p) return p.port end,
+            run_probe = function()
+                service.extra_runs = (service.extra_runs or 0) + 1
+                return true, "", nil, service.reply
+            end } }
     function service.run(seconds)
         for _ = 1, seconds, 2 do
             host.time = host.time + 2
             node.port = minihost.observed(service.reply == "none" and "failed" or "ok", { reply = service.reply })
+            node.port.seen_for = service.quiet_since and host.time - service.quiet_since or 1
             peak.track(list, node, { service.status, whole = service.status.state == "running" })
         end
         return service
@@ -50,6 +55,20 @@ test("sessions count within ten seconds", function()
     service.open = 3
     service.run(10)
     equal({ service.is_full_with(3), service.is_full_with(4) }, { false, true })
+end)
+
+test("a quiet probe gets an extra run, but seldom", function()
+    local service = make_service {}.run(10)
+    service.quiet_since = service.host.time - 1
+    service.run(6).open = 3
+    equal(service.run(8).is_full_with(3), false)
+    service.open, service.churns = 4, true
+    equal(service.run(120).extra_runs <= 3, true)
+end)
+
+test("one session fills no service", function()
+    local service = make_service {}
+    equal({ service.is_full_with(1), service.is_full_with(2) }, { false, true })
 end)
 
 test("a service without a new peak costs one count", function()

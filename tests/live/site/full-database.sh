@@ -33,6 +33,9 @@ on_active 'mariadb --execute "SET GLOBAL max_connections = 10"; systemd-run --qu
 require "Postfix refuses mail" wait_for lab_log_has 'smtp ok → fail.*451'
 check "the failover is held for the database" wait_for lab_log_has 'hold outside_cause.*mariadb.service has had no free connection'
 on_active 'systemctl stop crowd'
+require "the limit is restored" wait_for on_active 'mariadb --execute "SET GLOBAL max_connections = DEFAULT"'
+# A query outlives its client.
+on_active 'mariadb -Ne "SELECT id FROM information_schema.processlist WHERE info LIKE \"DO SLEEP%\"" | xargs -r -n 1 mariadb-admin kill'
 check "the site works again" wait_for lab_all_well server01
 check "... and mail is accepted" wait_for site_serves database
 check "nothing has moved" not lab_log_has 'failover begins'
