@@ -53,7 +53,7 @@ local seen_by_scenarios = {
     "block_mail", "defer_mail", "local_queue",
     "unplug", "plug_in", "lose_carrier", "restore_carrier",
     "lose_events",
-    "close_firewall", "lose_resolver", "lose_tables", "delete_mailbox",
+    "close_firewall", "ban", "filter_baton", "lose_resolver", "lose_tables", "delete_mailbox",
     "rescue", "exhaust_ports", "refuse_mail", "greylist", "lose_backend", "restore_backend", "fail_check", "pass_check",
     "need_service", "connect_once", "require_unit",
     "slow_start", "slow_stop", "queue_start", "survive_stop", "survive_kill",

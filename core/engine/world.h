@@ -355,6 +355,7 @@ struct world_result {
      * the mail, and not by a limit for this client. */
     bool refused;
     bool unreachable;               /* no route, or an ICMP error, as some firewalls send */
+    bool hung_up;                   /* the service has closed the connection without a word */
     bool misfit;                    /* a site's redirect can't be followed; see `is_site` */
     bool bad_body;                  /* an HTTP response has broken off, or lacks `match` */
     int64_t value;                  /* an etcd revision */

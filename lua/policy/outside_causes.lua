@@ -36,7 +36,8 @@ local function explain_probe(list, node, name)
     local seen = node[name]
     local resolver, lookups = list.resolver and node[list.resolver], list.lookups and node[list.lookups]
     local is_filtered = now() < (list.filtered_at[node] or -math.huge) + FILTERED_FOR
-    if list.probes[name].port and is_filtered and seen.latency < SLOW then
+    local has_no_connection = seen.reply == "closed" or seen.latency < SLOW
+    if list.probes[name].port and is_filtered and has_no_connection then
         return ("a firewall blocks the service's port on %s"):format(node.name)
     elseif list.probes[name].kind ~= "smtp" then
         return nil

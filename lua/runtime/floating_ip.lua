@@ -166,8 +166,12 @@ local function check_address(list, node, entry, spec)
     end
     local result = tcp { host = entry.ip, port = spec.port, timeout = spec.timeout }
     local detail = ("%s port %d: %s"):format(entry.ip, spec.port, result.detail)
-    if spec.try_from_standby and not (result.ok or result.refused) then
-        return spec.try_from_standby(list, node, entry.ip, spec.port)
+    if spec.try_from_standby and not result.ok then
+        local answers, seen = spec.try_from_standby(list, node, entry.ip, spec.port)
+        if result.refused and not answers then
+            return false, detail
+        end
+        return answers, seen
     elseif result.unknown then
         return nil, detail
     end

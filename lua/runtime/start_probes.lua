@@ -94,6 +94,9 @@ local function run_probe(list, name, node, may_be_rejected)
     if p.kind ~= "ssh" and may_be_hidden then
         local _
         ok, _, _, reply = list.host.confirm_probe(p, node)
+        if ok == nil and reply == "witnessed" then -- The second call has the verdict.
+            ok, _, _, reply = list.host.confirm_probe(p, node)
+        end
     end
     if ok == false and not is_rejected and replies.MEANINGS[reply or "none"].sessions then
         list.host.check_sessions(list.probes[name], node)

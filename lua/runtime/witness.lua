@@ -1,46 +1,29 @@
---- Repeats a probe of the service from the nodes when the controller gets no connection. A firewall or a broken
---- route may hide a working service from the controller alone.
+--- Repeats a probe of the service from the nodes when the controller gets no connection. A firewall, a ban or a broken
+--- route may hide a working service from the controller alone. A standby then tests the path, and the service's own
+--- node tests the service. If only that node gets an answer, lockout.lua finds out whether clients get one.
 ---
 --- If the controller has never reached the floating address, it is in another network than the clients. A standby then
 --- probes that address in its place, as a matter of course.
 
-local floating_ip  = require "floating_ip"
-local known_ports  = require "known_ports"
-local mail_address = require "mail_address"
-local remote       = require "remote"
-local replies      = require "replies"
-local shared_text  = require "shared_text"
-local standing     = require "standing"
-local tables       = require "tables"
+local floating_ip = require "floating_ip"
+local known_ports = require "known_ports"
+local lockout     = require "lockout"
+local node_probe  = require "node_probe"
+local remote      = require "remote"
+local tables      = require "tables"
 
 local witness = {}
 
-local CONNECT = shared_text.new(remote.LIMIT .. script_file "probe/handshake.sh" .. "\n"
-    .. script_file "probe/connect.sh")
-local KNOCK   = remote.LIMIT .. script_file "probe/connect.sh"
-local PAGE    = script_file "probe/page.sh"
-local SMTP    = remote.LIMIT .. script_file "probe/smtp.sh"
+local KNOCK = remote.LIMIT .. script_file "probe/connect.sh"
 
-local WAIT = 2 -- seconds for a connection and its answer
 local KNOCK_WAIT = 0.25 -- seconds for a TCP handshake between two servers
-local REDIRECTS_MAX = 5
+
+-- Seconds between two dialogues of a standby with a node. By default, fail2ban bans at the fifth within ten minutes.
+local DIALOGUE_EVERY = 160
 
 local MAIL_PORTS = { smtp = 25, pop3 = 110, imap = 143 }
 
--- The exit codes of the scripts.
-local NO_ANSWER = 1 -- the server is up, but the service does not answer as it should
-local NO_CURL   = 3
-local UNREACHED = 4
-local LATE      = 5 -- the service has accepted the connection, and has not answered yet
-
-local function has_no_answer(result)
-    return result.code == NO_ANSWER or result.code == LATE
-end
-
--- Any other failure is one of the asking machine, and says nothing about the service.
-local function is_unanswered(result)
-    return has_no_answer(result) or result.code == UNREACHED
-end
+local connect, has_no_answer, is_unanswered = node_probe.connect, node_probe.has_no_answer, node_probe.is_unanswered
 
 --- Returns the port to which a probe connects.
 ---@param p Probe
@@ -57,103 +40,13 @@ function witness.get_port(p, request)
     return request.url:find "^https" and 443 or 80
 end
 
--- Returns the bytes that make the service respond; "" if it speaks first, or only in TLS.
-local function get_prompt(request)
-    if request.send then
-        return request.send
-    elseif request.url and request.url:find "^http:" then
-        return "OPTIONS * HTTP/1.0\r\n\r\n"
-    end
-    return ""
-end
-
-local function escape_byte(character)
-    return ("\\%03o"):format(character:byte())
-end
-
--- Connects from the node `from` to the service. Only the beginning of the response is checked. Waits.
-local function connect(from, host, port, request, seconds)
-    local greeting = request.greeting or ""
-    local goodbye = known_ports.find_goodbye(greeting)
-    local fields = { timeout = seconds + 2, query = ("connect:%d:%s"):format(port, host) }
-    if remote.is_windows(from) then
-        return require("windows_ports").connect(from, fields, host, port, greeting, goodbye)
-    end
-    local prompt = get_prompt(request)
-    local bytes_to_read = #greeting
-    if greeting == "" and prompt ~= "" then
-        bytes_to_read = 1
-    end
-    local escaped = prompt:gsub(".", escape_byte)
-    fields.command = { "sh", "-c", tostring(CONNECT), "sh", host, tostring(port), escaped, tostring(bytes_to_read),
-        greeting, tostring(seconds), goodbye }
-    return from:exec(fields)
-end
-
-local function parse_site(url)
-    local host = url:lower():match "^https?://([^/?#]+)" or ""
-    return (host:gsub(":%d+$", ""):gsub("^www%.", ""))
-end
-
--- Requests the page of an HTTP probe from the node `from`. Waits. Returns the result with the page's `status` and
--- `reply`, and a warning.
-local function request_page(from, host, port, p, request)
-    local url, seconds = request.url, request.response_timeout
-    local result, status, target
-    for redirects = 0, REDIRECTS_MAX do
-        result = from:exec { command = { "sh", "-c", PAGE, "sh", host, url, tostring(seconds) }, timeout = seconds + 2,
-            query = ("page:%d:%s"):format(port, host) }
-        if redirects > 0 and result.code == UNREACHED then
-            return { ok = true, reply = "misfit" }, "its redirect leads nowhere: " .. url
-        end
-        status, target = result.out:match "^(%d+) (%S*)"
-        if not (status and request.is_site and parse_site(target) == parse_site(url)) then
-            break
-        end
-        url = target
-    end
-    status = tonumber(status)
-    if not status then
-        return result
-    end
-    local detail = ("HTTP status %d from %s"):format(status, url)
-    local ok, reply = replies.judge(p, request, { ok = true, code = status, latency = result.latency })
-    if not ok then
-        return { failed = true, code = NO_ANSWER, detail = detail, status = status, reply = reply }
-    end
-    local warns = replies.MEANINGS[reply].outcome == "warn"
-    return { ok = true, out = result.out, status = reply ~= "ok" and status or nil, reply = reply },
-        warns and detail or nil
-end
-
--- Runs a probe from the node `from` with all the patience of the controller. Waits. Returns the result, and what it
--- leaves unchecked.
-local function probe_in_full(from, host, port, p, request)
-    local gap
-    if request.url and p.role ~= "clients" then
-        gap = "only the controller can send the probe's headers and check its body"
-        if not (request.headers or request.secret or request.match or request.method) then
-            local result, warning = request_page(from, host, port, p, request)
-            if result.code ~= NO_CURL then
-                return result, warning
-            end
-            gap = "an error on the page goes unnoticed: install curl on " .. from.name
-        end
-    end
-    local result = connect(from, host, port, request, WAIT)
-    if result.code == LATE and request.response_timeout > WAIT then
-        result = connect(from, host, port, request, request.response_timeout)
-    end
-    return result, gap
-end
-
 --- Returns true if the node `from` can connect to a TCP port. Waits.
 ---@param from Node
 ---@param host string
 ---@param port integer
 ---@return boolean
 function witness.can_connect(from, host, port)
-    return connect(from, host, port, {}, WAIT).ok
+    return connect(from, host, port, {}).ok
 end
 
 --- Returns true if the node's kernel at once accepts or refuses a connection from `from` to its login. Waits.
@@ -163,7 +56,7 @@ end
 function witness.hears(from, node)
     local result
     if remote.is_windows(from) then
-        result = connect(from, node.address, require("windows").login_ports(node)[1], {}, WAIT)
+        result = connect(from, node.address, require("windows").login_ports(node)[1], {})
     else
         local port = node.login_port or 22
         local knock = remote.shell(KNOCK, node.address, tostring(port), "", "0", "", tostring(KNOCK_WAIT))
@@ -234,7 +127,46 @@ local function ask_standbys(list, node, host, ask)
     return asked, failure
 end
 
---- Connects from a standby to a port of a floating address that the controller does not reach. Waits.
+-- When a dialogue has last succeeded: by the standby and the node, and then by the port.
+local spoken_at = {} ---@type table<string, table<integer, number>>
+
+-- Returns true if `from` has had an answer from the port so recently that another dialogue might get it banned. One
+-- jail may count the dialogues of all ports.
+---@param from Node
+---@param node Node
+---@param port integer
+---@return boolean
+local function has_just_spoken(from, node, port)
+    local times = spoken_at[from.name .. " " .. node.name] or {}
+    return times[port] ~= nil and now() - times[port] < DIALOGUE_EVERY * #tables.list_keys(times)
+end
+
+-- Tries the service from a standby with `speak`. If that `may_spare` the service, and has just succeeded, a TCP
+-- handshake takes its place, which no service logs. Waits. Returns the results of `speak`, or one that `is_spared`.
+---@param from Node
+---@param node Node
+---@param host string
+---@param port integer
+---@param may_spare boolean
+---@param speak fun(): table, string?
+---@return table, string?
+local function try_sparingly(from, node, host, port, may_spare, speak)
+    if may_spare and has_just_spoken(from, node, port) then
+        local result = connect(from, host, port, {})
+        return result.ok and { ok = true, is_spared = true } or result
+    end
+    local result, gap = speak()
+    local key = from.name .. " " .. node.name
+    spoken_at[key] = spoken_at[key] or {}
+    if result.ok then
+        spoken_at[key][port] = now()
+    elseif spoken_at[key][port] and has_no_answer(result) then
+        spoken_at[key][port] = -math.huge
+    end
+    return result, gap
+end
+
+--- Tries a port of a further floating address, to which the controller gets no connection. Waits.
 ---@param list ResourceList
 ---@param node Node  the active node
 ---@param ip string
@@ -242,11 +174,13 @@ end
 ---@return boolean? answers  nil: no standby can try it
 ---@return string detail
 function witness.try_address(list, node, ip, port)
-    local standby, result = ask_standbys(list, node, ip, function(from) return connect(from, ip, port, {}, WAIT) end)
-    if not standby then
-        return nil, "neither the controller nor a standby can try " .. ip
-    elseif result.ok then
+    local standby, result = ask_standbys(list, node, ip, function(from) return connect(from, ip, port, {}) end)
+    if standby and result.ok then
         return true, ("port %d of %s answers %s"):format(port, ip, standby.name)
+    elseif lockout.may_stand(node, port) and connect(node, ip, port, {}).ok then
+        return true, ("port %d of %s answers on the node"):format(port, ip)
+    elseif not standby then
+        return nil, "neither the controller nor a standby can try " .. ip
     end
     return false, ("port %d of %s answers neither the controller nor %s"):format(port, ip, standby.name)
 end
@@ -261,38 +195,13 @@ local function is_worth_asking(list, p, node)
     return node.owns_group or answers(node)
 end
 
--- Returns true if a firewall hides this port of the standby from the controller. Waits.
-local function is_port_hidden(standby, port, timeout)
-    local result = tcp { host = standby.address, port = port, timeout = timeout }
-    return not (result.ok or result.refused)
-end
-
--- Returns true if the node's firewall is the reason why only the node itself reaches the port. A firewall may admit
--- only the clients, so that needs a standby whose own port is open. Without a standby, the last verdict stands. Waits.
-local function is_filtered(list, p, node, standby, port, timeout)
-    local subject = "port:" .. port
-    local name = tables.find(tables.list_keys(list.probes), function(key) return list.probes[key] == p end)
-    if name and node[name].ok and node[name].last == "ok" then
-        standing.set("subjects", subject, node, nil)
-    end
-    local stands = standing.get("subjects", subject, node) == true
-    if not standby then
-        return stands
-    elseif is_port_hidden(standby, port, timeout) then -- The standby may have just died.
-        return stands and not standby:exec { command = remote.command_line "exit 0", timeout = WAIT }.ok
-    end
-    standing.set("subjects", subject, node, true)
-    return true
-end
-
 local answered_in -- the last epoch in which the floating address has answered a standby
 
--- An open port alone is no answer: the kernel accepts connections for a service that hangs.
-local function is_real_answer(request, result)
-    local expects_greeting = (request.greeting or "") ~= ""
-    local expects_reply = get_prompt(request) ~= ""
-    local has_output = (result.out or "") ~= ""
-    return expects_greeting or expects_reply or has_output
+-- Returns true if a jail may count the dialogue, however it ends.
+---@param request table
+---@return boolean
+local function expects_login(request)
+    return known_ports.expects_login(request.greeting or "")
 end
 
 -- Probes the floating address for a controller in another network. If it answers only on its own node, either that
@@ -300,9 +209,15 @@ end
 local function replace_controller(list, p, request, node)
     local host, port = floating_ip.in_use[1].ip, witness.get_port(p, request)
     local standby, heard, gap = ask_standbys(list, node, host, function(from)
-        local result, unchecked = probe_in_full(from, host, port, p, request)
+        local result, unchecked = try_sparingly(from, node, host, port, expects_login(request), function()
+            return node_probe.run(from, host, port, p, request)
+        end)
+        if result.is_spared and is_in_touch(list, node) then
+            local own = node_probe.run(node, host, port, p, request)
+            result = has_no_answer(own) and own or result
+        end
         if has_no_answer(result) then
-            request = tables.fill({ response_timeout = WAIT }, request) -- The service has had its time.
+            request = tables.fill({ response_timeout = node_probe.WAIT }, request) -- The service has had its time.
         end
         return result, unchecked
     end)
@@ -310,7 +225,7 @@ local function replace_controller(list, p, request, node)
     if standby and heard.ok then
         local detail = ("port %d of %s answers %s"):format(port, host, standby.name)
         if not is_in_touch(list, node) then
-            local reply = is_real_answer(request, heard) and "serves_clients" or "witnessed"
+            local reply = node_probe.is_real_answer(request, heard) and "serves_clients" or "witnessed"
             return true, detail .. ", but not the controller", nil, reply
         elseif gap then
             return true, ("%s, but %s"):format(detail, gap), heard.status, heard.reply or "witnessed"
@@ -323,8 +238,11 @@ local function replace_controller(list, p, request, node)
         failure = ("port %d of %s does not answer %s"):format(port, host, standby.name)
     end
     local is_lost = failure and p.role == "clients" and answered_in == group.epoch
+    if is_lost and is_in_touch(list, node) and lockout.affects_only(node, port, standby) then
+        is_lost, answered_in = false, nil
+    end
     if answers(node) and not is_lost then
-        local result = probe_in_full(node, host, port, p, request)
+        local result = node_probe.run(node, host, port, p, request)
         if result.ok then
             return true, (failure or "no standby can try " .. host)
                 .. ", so Baton can't see whether clients reach the service", nil, "witnessed"
@@ -338,12 +256,74 @@ local function replace_controller(list, p, request, node)
     return nil, "neither the controller nor a node can try " .. host
 end
 
+-- Returns the result of a probe that the service has answered on its own node.
+---@param detail string
+---@param own table  that answer
+---@param gap string?
+---@return boolean, string, integer?, string
+local function pass_locally(detail, own, gap)
+    return true, gap and ("%s; %s"):format(gap, detail) or detail, own.status, "witnessed"
+end
+
+-- Tries the service from the standbys, and then on its own node. Waits. Returns as witness.confirm does.
+---@param list ResourceList
+---@param p Probe
+---@param request table
+---@param node Node
+---@param host string
+---@return boolean?, string, integer?, string?
+local function try_from_nodes(list, p, request, node, host)
+    local port = witness.get_port(p, request)
+    local episode = lockout.track(list, p, node, host, port)
+    local function ask(may_spare)
+        return ask_standbys(list, node, host, function(from)
+            return try_sparingly(from, node, host, port, may_spare or expects_login(request), function()
+                return connect(from, host, port, request)
+            end)
+        end)
+    end
+    local standby, heard = ask(is_in_touch(list, node))
+    local is_heard = standby ~= nil and heard.ok
+    local is_late = standby ~= nil and node_probe.is_late(heard)
+    -- The first answer must be quick: the controller may have just lost the node, and its failures count meanwhile.
+    if answers(node) and not (is_heard and episode.is_new) then
+        local own, gap, own_host = node_probe.run_locally(node, host, port, p, request)
+        if own.ok and (is_heard or is_late) then
+            return pass_locally(lockout.describe(node, port, standby), own, gap)
+        elseif own.ok then
+            -- An NLB standby has the cluster's address itself, and so has not tried the same.
+            local has_tried = own_host == host or not remote.is_windows(node)
+            local is_open = lockout.judge(list, episode, has_tried and standby or nil, request.timeout)
+            if is_open then
+                return pass_locally(lockout.describe(node, port), own, gap)
+            elseif is_open == nil then
+                return nil, ("port %d answers on the node: waiting for a client"):format(port), nil, "witnessed"
+            end
+            return false, "no connection, neither from the controller nor from another node", nil, "closed"
+        elseif is_unanswered(own) and not own.is_unconnected then
+            return false, "no connection, and on the node: " .. remote.format_error(own), own.status, own.reply
+        elseif not is_heard and not is_unanswered(own) and lockout.may_stand(node, port) then
+            return nil, ("%s could not try port %d"):format(node.name, port), nil, "witnessed"
+        elseif is_heard and heard.is_spared then
+            standby, heard = ask(false)
+            is_heard = standby ~= nil and heard.ok and not (heard.is_spared and is_unanswered(own))
+        end
+    end
+    if is_heard then
+        return true, lockout.describe(node, port, standby, episode.is_new or not is_in_touch(list, node)), nil,
+            "witnessed"
+    elseif standby and has_no_answer(heard) then
+        return false, "no connection, and no answer to " .. standby.name
+    end
+    return false, "no connection, neither from the controller nor from another node"
+end
+
 --- Returns whether the service answers a connection from one of the nodes. Waits.
 ---@param list ResourceList
 ---@param p Probe
 ---@param request table  the probe's request, which got no connection
 ---@param node Node
----@return boolean? answers  nil: nobody can try it
+---@return boolean? answers  nil: nobody can try it; with the reply "witnessed": the next call will tell
 ---@return string detail
 ---@return integer? value  the status of a page, unless it is "ok"
 ---@return string? reply
@@ -356,25 +336,11 @@ function witness.confirm(list, p, request, node)
     if is_outside and (p.via == "floating" or not is_in_touch(list, node)) then
         return replace_controller(list, p, request, node)
     end
-    local port = witness.get_port(p, request)
-    local standby, heard = ask_standbys(list, node, host, function(from)
-        return connect(from, host, port, request, WAIT)
-    end)
-    if standby and heard.ok then
-        return true, ("port %d answers %s, but not the controller; check its ARP cache and the firewall")
-            :format(port, standby.name), nil, "witnessed"
-    elseif standby and has_no_answer(heard) then
-        return false, "no connection, and no answer to " .. standby.name
-    end
-    if answers(node) and connect(node, host, port, request, WAIT).ok then
-        if not is_filtered(list, p, node, standby, port, request.timeout) then
-            return true, ("port %d answers on the node, but not the controller; check the firewall"):format(port),
-                nil, "witnessed"
-        end
-        list.filtered_at[node] = now()
-    end
-    return false, "no connection, neither from the controller nor from another node"
+    return try_from_nodes(list, p, request, node, host)
 end
+
+-- When a standby has last got a rejection that fail2ban counts, such as 550 or 454: by standby, node, port and code.
+local rejected_at = {} ---@type table<string, number>
 
 --- Repeats from the standbys the dialogue in which the mail server of `node` has refused the controller's mail. Waits.
 ---@param list ResourceList
@@ -388,10 +354,16 @@ function witness.send_mail(list, p, request, node, code, tries_loopback)
     local port = witness.get_port(p, request)
     local is_accepted, is_refused = false, false
     local function send(from)
-        local command = { "sh", "-c", SMTP, "sh", from == node and "127.0.0.1" or node.address, tostring(port),
-            request.recipient, mail_address.format_host(from.address), known_ports.find_goodbye(request.greeting) }
-        local result = from:exec { command = command, query = ("mail:%d:%s"):format(port, node.address) }
+        local key = ("%s %s %d %d"):format(from.name, node.name, port, code)
+        if now() < (rejected_at[key] or -math.huge) + DIALOGUE_EVERY then
+            is_refused = true
+            return {}
+        end
+        local result = node_probe.offer_mail(from, from == node and "127.0.0.1" or node.address, port, request, node)
         local is_same = tonumber(result.out:match "^%d%d%d") == code
+        if is_same and from ~= node and result.out:find "^%d%d[04]" then
+            rejected_at[key] = now()
+        end
         local is_greylisted = not is_same and result.out:find "^450" ~= nil
         is_refused = is_refused or is_same
         is_accepted = is_accepted or result.ok or is_greylisted

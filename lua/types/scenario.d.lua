@@ -462,6 +462,16 @@ function hide_ports(node) end
 ---@return ScenarioAction
 function close_firewall(node) end
 
+--- Like `hide_ports`, but fail2ban rejects the controller and the other nodes.
+---@param node string
+---@return ScenarioAction
+function ban(node) end
+
+--- Like `hide_ports`, for all but the clients.
+---@param node string
+---@return ScenarioAction
+function filter_baton(node) end
+
 --- Makes a node's DNS resolver fail, until `recover`.
 ---@param node string
 ---@return ScenarioAction

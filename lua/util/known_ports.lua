@@ -75,12 +75,13 @@ local ROWS = {
 }
 
 -- The protocols that end with a command. Servers log a client that leaves without it, and fail2ban counts those lines.
+-- With `login`, they also log one that says goodbye without having logged in.
 local GOODBYES = {
     { name = "smtp", greeting = "220", command = "QUIT\r\n" },
     { name = "ftp", greeting = "220", command = "QUIT\r\n" },
-    { name = "imap", greeting = "* ", command = "BATON LOGOUT\r\n" },
-    { name = "pop3", greeting = "+OK", command = "QUIT\r\n" },
-    { name = "sieve", greeting = '"IMPLEMENTATION"', command = "LOGOUT\r\n" },
+    { name = "imap", greeting = "* ", command = "BATON LOGOUT\r\n", login = true },
+    { name = "pop3", greeting = "+OK", command = "QUIT\r\n", login = true },
+    { name = "sieve", greeting = '"IMPLEMENTATION"', command = "LOGOUT\r\n", login = true },
 }
 
 --- Returns the command that ends a session which the server has begun with this text; "" if there is none.
@@ -93,6 +94,18 @@ function known_ports.find_goodbye(greeting)
         end
     end
     return ""
+end
+
+--- Returns true if a server that begins with this text logs each client that does not log in, as sshd and Dovecot do.
+---@param greeting string
+---@return boolean
+function known_ports.expects_login(greeting)
+    for _, row in ipairs(GOODBYES) do
+        if row.login and greeting:sub(1, #row.greeting) == row.greeting then
+            return true
+        end
+    end
+    return greeting:find "^SSH" ~= nil
 end
 
 --- Returns how the server of a protocol with a goodbye begins; "" for other protocols.

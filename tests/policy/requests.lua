@@ -105,36 +105,12 @@ test("a witness sends the probe's own bytes, and awaits an answer", function()
     for _, case in ipairs(cases) do
         local host = minihost.new {}
         local owner, standby = host.node("server01", { owns_group = true }), host.node "server02"
-        local list = { host = { operation_on = function() end } }
+        local list = { host = { operation_on = function() end }, probes = {} }
         equal((host.require "witness".confirm(list, { kind = case.kind, port = 8080 }, case.request, owner)), true)
         local address, port, format, count = table.unpack(host.requests[1].command, 5)
         local printed <close> = assert(io.popen([[bash -c 'printf "$0"' ]] .. quote(format)))
         equal({ host.requests[1].node.name, address, port, printed:read "a", count },
             { standby.name, owner.address, "8080", case.sends, case.reads })
-    end
-end)
-
-test("a witness's verdict, for each exit code of its script", function()
-    local ANSWER, NO_ANSWER, NO_CONNECTION = 0, 1, 4
-    local cases = {
-        { standby = ANSWER, owner = NO_ANSWER, answers = true },
-        { standby = NO_ANSWER, owner = ANSWER, answers = false },
-        { standby = NO_CONNECTION, owner = ANSWER, answers = true },
-        { standby = NO_CONNECTION, owner = ANSWER, standby_is_open = true, answers = false },
-        { standby = NO_CONNECTION, owner = NO_ANSWER, answers = false },
-        { standby = NO_CONNECTION, owner = NO_CONNECTION, answers = false },
-    }
-    for i, case in ipairs(cases) do
-        local host = minihost.new { answer = function(request)
-            if request.kind == "tcp" then
-                return { code = 1, refused = case.standby_is_open }
-            end
-            return { code = case[request.node.name] }
-        end }
-        local owner = host.node("owner", { owns_group = true })
-        host.node "standby"
-        local list = { host = { operation_on = function() end }, probes = {}, filtered_at = {} }
-        equal((host.require "witness".confirm(list, { port = 25 }, {}, owner)), case.answers, i)
     end
 end)
 

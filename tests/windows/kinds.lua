@@ -359,8 +359,8 @@ test("on_gain and on_loss: their state is in a private folder", function()
 end)
 
 test("witness: a node connects to a port for the controller", function()
-    local list = { host = { operation_on = function() end } }
-    local target = { address = "127.0.0.1", transport = "winrm", owns_group = true }
+    local list = { host = { operation_on = function() end }, probes = {} }
+    local target = { name = "target", address = "127.0.0.1", transport = "winrm", owns_group = true }
     equal((host.require "witness".confirm(list, { port = tonumber(control_port) }, {}, target)), true)
     equal((host.require "witness".confirm(list, { port = 1 }, {}, target)), false)
 end)

@@ -84,6 +84,7 @@ struct schedule_slot {
     struct policy_task *witness; /* gets a second opinion; NULL: none */
     enum slot_question question; /* what that task asks */
     int64_t witness_ms;          /* when that began */
+    bool awaits_witness;         /* the controller's failures don't count until its verdict */
     char refusal[160];           /* the result that a witness is to confirm; see refusal.c */
     double refusal_code;
     enum group_reply refusal_reply;

@@ -265,7 +265,14 @@ static void report_closed(struct probe *probe, const char *how)
     if (probe->step->step_kind != REQUIRED) {
         report_success(probe);
     } else if (probe->banner[0] == 0) {
-        live_request_end_printf(&probe->head, WORLD_FAIL, -1, "%s without a banner", how);
+        char detail[192];
+
+        snprintf(detail, sizeof detail, "%s without a banner", how);
+        live_request_end(
+            &probe->head, &(struct world_result){.outcome = WORLD_FAIL,
+                                                 .code = -1,
+                                                 .detail = detail,
+                                                 .hung_up = probe->received == 0});
     } else {
         live_request_end_printf(
             &probe->head, WORLD_FAIL, probe->code, "%s after \"%.200s\"", how, probe->last);

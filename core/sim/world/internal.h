@@ -463,6 +463,13 @@ void sim_request_connect(struct sim *sim, struct event *event);
 /* Returns the node that has this address as seen from the place `from`, or GROUP_NOBODY. */
 int sim_request_find_node(const struct sim *sim, int from, const char *host);
 
+/* Returns true if the other nodes get no answer from the ports of the node's services. */
+bool firewall_drops_nodes(const struct sim *sim, int node);
+/* Set the output of lua/scripts/probe/filters.sh, and that of arrivals.sh for "arrivals:SECONDS".
+ */
+void firewall_list_rules(const struct sim *sim, struct event *event);
+void firewall_await_client(const struct sim *sim, struct event *event);
+
 /* Records a violation: after a configuration edit, a resource was started twice on one node. */
 void exclusion_report_double_start(struct sim *sim, int node, const char *resource);
 

@@ -105,6 +105,8 @@ enum sim_fault_kind {
     SIM_HANG_WATCHER,   /* the self-fencing watcher hangs, so systemd resets the node */
     SIM_HIDE_PORTS,     /* a firewall drops the controller's connections to the services */
     SIM_CLOSE_FIREWALL, /* it drops all connections to the services, but the node's own */
+    SIM_BAN,            /* fail2ban rejects those of the controller and the other nodes */
+    SIM_FILTER_BATON,   /* a filter that the node does not know of drops the same */
     SIM_LOSE_RESOLVER,  /* DNS does not answer a node, whose mail server then defers real mail */
     SIM_LOSE_TABLES,    /* the server of its mail server's tables does not answer a node */
     SIM_DELETE_MAILBOX, /* a node's mail server no longer has the probe's recipient */
@@ -416,6 +418,7 @@ struct sim_node {
     int64_t disk_write_ms, share_write_ms; /* until SIM_RECOVER too; 0: fast */
     bool blocks_login;                     /* see SIM_BLOCK_LOGIN; implies `locked` */
     bool hides_ports, ports_occupied;      /* likewise */
+    bool bans_baton, filters_baton;        /* likewise */
     bool ports_exhausted;                  /* likewise */
     bool loses_events;                     /* likewise */
     bool is_firewalled, lacks_resolver, lacks_tables, lacks_mailbox; /* likewise */

@@ -75,15 +75,20 @@ void sim_request_connect(struct sim *sim, struct event *event)
     int port = (int)strtol(strchr(event->payload->action, ':') + 1, &host, 10);
     int place = *host == ':' ? find_host(sim, event->to, host + 1, strlen(host + 1)) : SIM_NOWHERE;
     bool is_slow, wants_page = strncmp(event->payload->action, "page:", 5) == 0;
+    bool is_filtered = place != event->to && !is_login_port(sim, port);
 
     if (sim->node[event->node].ports_exhausted) {
         event->code = 6;
     } else if (
         place < SIM_NODE || model_is_host_unresponsive(sim, place) ||
         !model_is_link_up(sim, event->to, place) ||
-        (place != event->to && sim->node[place - SIM_NODE].is_firewalled)) {
+        (is_filtered && firewall_drops_nodes(sim, place - SIM_NODE))) {
         event->late_ms += strncmp(event->payload->action, "knock:", 6) == 0 ? 250 : 2000;
         event->code = 4;
+    } else if (is_filtered && sim->node[place - SIM_NODE].bans_baton) {
+        event->code = 1;
+    } else if (strncmp(event->payload->action, "handshake:", 10) == 0) {
+        event->code = connect_result(sim, place, port, true) != END_ANSWERED;
     } else if (
         connect_result(sim, place, port, false) != END_ANSWERED ||
         sim->node[place - SIM_NODE].disk_hangs ||
@@ -161,7 +166,7 @@ static void start_port_probe(
     event->node = (int8_t)(place >= SIM_NODE ? place - SIM_NODE : GROUP_NOBODY);
     if (place == SIM_NOWHERE || model_is_host_unresponsive(sim, place) ||
         (place >= SIM_NODE && place != event->from &&
-         (sim->node[event->node].hides_ports || sim->node[event->node].is_firewalled) &&
+         (sim->node[event->node].hides_ports || firewall_drops_nodes(sim, event->node)) &&
          !is_login_port(sim, port)) ||
         !model_send_reliably(sim, event->from, place, &delay_ms)) {
         sim_response_end_at_deadline(sim, event, END_NO_RESPONSE);
@@ -169,6 +174,10 @@ static void start_port_probe(
     }
     event->end = (uint8_t)(place >= SIM_NODE ? connect_result(sim, place, port, connect_only)
                                              : END_ANSWERED);
+    if (place >= SIM_NODE && place != event->from && sim->node[event->node].bans_baton &&
+        !is_login_port(sim, port)) {
+        event->end = END_REFUSED;
+    }
     if (event->end != END_ANSWERED) {
         event->effect = event->is_query = false;
     } else if (event->effect && sim->n_injected > 0) {

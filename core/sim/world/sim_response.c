@@ -193,6 +193,7 @@ static void complete_request(struct sim *sim, struct event *ending)
         result.code = event.code;
         result.denied = event.end == END_LOGIN_DENIED;
         result.refused = event.end == END_REFUSED || event.end == END_NO_MAIL;
+        result.hung_up = event.end == END_CLOSED;
         result.detail = format_detail(sim, &event, text, sizeof text);
         result.latency_us = (sim->now_ms - event.began_ms) * 1000;
         if (event.end == END_CLOCK) {

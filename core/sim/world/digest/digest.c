@@ -102,7 +102,7 @@ static uint64_t hash_node(uint64_t hash, const struct sim *sim, int at)
                    node->loses_events << 29) |
             (uint64_t)node->share << 2 |
             (uint64_t)(node->is_firewalled | node->lacks_resolver << 1 | node->lacks_tables << 2 |
-                       node->lacks_mailbox << 3)
+                       node->lacks_mailbox << 3 | node->bans_baton << 4 | node->filters_baton << 5)
                 << 40);
     if (node->disk_write_ms != 0 || node->share_write_ms != 0) {
         hash =

@@ -207,6 +207,12 @@ static bool query_facts(
         sessions_build_output(sim, event, (int)strtol(action + 9, nullptr, 10));
     } else if (strcmp(action, "connections") == 0) {
         sessions_list_connections(sim, event);
+    } else if (strcmp(action, "filters") == 0) {
+        firewall_list_rules(sim, event);
+    } else if (strncmp(action, "arrivals:", 9) == 0) {
+        firewall_await_client(sim, event);
+    } else if (strncmp(action, "wildcard:", 9) == 0) { /* No filter applies to the node itself. */
+        fail_if(event, true, 1, "");
     } else if (strncmp(action, "mail.", 5) == 0) {
         mail_handle_request(sim, event);
     } else if (strcmp(action, "resolver") == 0) { /* as in mail/resolver.pl */
@@ -217,7 +223,8 @@ static bool query_facts(
         memory_replace_string(&event->payload->out, is_stuck ? "Unix 1 1 0 @simulated\n" : "");
     } else if (
         strncmp(action, "connect:", 8) == 0 || strncmp(action, "page:", 5) == 0 ||
-        strncmp(action, "mail:", 5) == 0 || strncmp(action, "knock:", 6) == 0) {
+        strncmp(action, "mail:", 5) == 0 || strncmp(action, "knock:", 6) == 0 ||
+        strncmp(action, "handshake:", 10) == 0) {
         sim_request_connect(sim, event);
     } else if (verb != NULL && strcmp(verb, "listener") == 0) {
         status_identify_listener(sim, event, resource);

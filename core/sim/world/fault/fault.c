@@ -23,6 +23,8 @@ static const struct sim_fault_definition rows[SIM_FAULTS] = {
     { SIM_HANG_WATCHER, "hang_watcher", SIM_SHAPE_NODE, false, SIM_HANG_WATCHER, false, 0, 0 },
     { SIM_HIDE_PORTS, "hide_ports", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0 },
     { SIM_CLOSE_FIREWALL, "close_firewall", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0 },
+    { SIM_BAN, "ban", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0 },
+    { SIM_FILTER_BATON, "filter_baton", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0 },
     { SIM_LOSE_RESOLVER, "lose_resolver", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0 },
     { SIM_LOSE_TABLES, "lose_tables", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0 },
     { SIM_DELETE_MAILBOX, "delete_mailbox", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0 },

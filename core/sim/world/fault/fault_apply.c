@@ -109,6 +109,7 @@ static void apply_node_fault(struct sim *sim, const struct sim_fault *fault)
         sim->node[node].delays_writes = sim->node[node].packages_locked = false;
         sim->node[node].blocks_login = sim->node[node].ports_exhausted = false;
         sim->node[node].hides_ports = sim->node[node].ports_occupied = false;
+        sim->node[node].bans_baton = sim->node[node].filters_baton = false;
         sim->node[node].loses_events = false;
         sim->node[node].is_firewalled = sim->node[node].lacks_resolver = false;
         sim->node[node].lacks_tables = sim->node[node].lacks_mailbox = false;
@@ -137,6 +138,10 @@ static void apply_node_fault(struct sim *sim, const struct sim_fault *fault)
         sim->node[node].hides_ports = true;
     } else if (fault->kind == SIM_CLOSE_FIREWALL) {
         sim->node[node].is_firewalled = true;
+    } else if (fault->kind == SIM_BAN) {
+        sim->node[node].bans_baton = true;
+    } else if (fault->kind == SIM_FILTER_BATON) {
+        sim->node[node].filters_baton = true;
     } else if (fault->kind == SIM_LOSE_RESOLVER) {
         sim->node[node].lacks_resolver = true;
     } else if (fault->kind == SIM_LOSE_TABLES) {

@@ -172,6 +172,8 @@ static const struct {
     [SIM_HIDE_PORTS] = {"", " hides its services' ports from the controller", NULL},
     [SIM_LOSE_EVENTS] = {"", " reports no events", NULL},
     [SIM_CLOSE_FIREWALL] = {"", " blocks its services' ports", NULL},
+    [SIM_BAN] = {"", " bans the controller and the other nodes", NULL},
+    [SIM_FILTER_BATON] = {"", " hides its services' ports from all but the clients", NULL},
     [SIM_LOSE_RESOLVER] = {"", " loses its DNS resolver", NULL},
     [SIM_LOSE_TABLES] = {"", " loses the server of its mail tables", NULL},
     [SIM_DELETE_MAILBOX] = {"", " no longer has the probe's mailbox", NULL},

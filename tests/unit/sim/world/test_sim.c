@@ -1025,6 +1025,7 @@ TEST(every_fault_has_a_case)
         seen[sim_fault_definition(fault_cases[i].fault.kind)->lifted_by] = true;
     }
     seen[SIM_HIDE_PORTS] = true; /* tests/scenario/generic-address/firewall-hides-the-port.lua */
+    seen[SIM_BAN] = seen[SIM_FILTER_BATON] = true; /* that folder too */
     seen[SIM_CLOSE_FIREWALL] = seen[SIM_LOSE_RESOLVER] = true; /* tests/scenario/mail and hot */
     seen[SIM_LOSE_TABLES] = seen[SIM_DELETE_MAILBOX] = true;
     seen[SIM_REFUSE_MAIL] = seen[SIM_GREYLIST] = true; /* tests/scenario/hot */
@@ -1789,6 +1790,12 @@ static const struct text_case {
     {{.kind = SIM_CLOSE_FIREWALL, .place = NODE(0)},
      "close_firewall \"server01\"",
      "server01 blocks its services' ports"},
+    {{.kind = SIM_BAN, .place = NODE(0)},
+     "ban \"server01\"",
+     "server01 bans the controller and the other nodes"},
+    {{.kind = SIM_FILTER_BATON, .place = NODE(0)},
+     "filter_baton \"server01\"",
+     "server01 hides its services' ports from all but the clients"},
     {{.kind = SIM_LOSE_RESOLVER, .place = NODE(0)},
      "lose_resolver \"server01\"",
      "server01 loses its DNS resolver"},
