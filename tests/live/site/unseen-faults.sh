@@ -1,6 +1,6 @@
 #!/bin/bash
 # The site of baton-mail-site(7) gets faults that systemd does not see. Each is noticed, and only its unit is restarted.
-# shellcheck disable=SC2317  # `check` calls the functions
+# shellcheck disable=SC2016,SC2317  # scripts for the server; `check` calls the functions
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" expect socat
 # shellcheck source=tests/lab/lab
@@ -31,9 +31,9 @@ check "... and restarted alone" still_prints "$starts" list_starts mariadb dovec
 check "... and mail is accepted" wait_for site_serves milter
 
 starts=$(list_starts mariadb rspamd dovecot)
-on_active 'cp /etc/postfix/master.cf /root; postconf -MX submission/inet; postfix reload
+on_active 'cp /etc/postfix/master.cf /opt; postconf -MX submission/inet; postfix reload
     for _ in $(seq 100); do ss -Hltn sport = :587 | grep -q . || break; sleep 0.1; done
-    cp /root/master.cf /etc/postfix'
+    cp /opt/master.cf /etc/postfix'
 require "a dead port 587 is noticed" is_repaired 'submission failed: nothing listens on port 587'
 check "... and only Postfix is restarted" still_prints "$starts" list_starts mariadb rspamd dovecot
 check "... and users can send" wait_for site_serves submission
