@@ -103,6 +103,7 @@ local function select_used(model, found, lacks, services)
         return {}, true
     end
     local key = services[1].optional and services[1].name or ""
+    ---@type string[]?, string?
     local uses, why = found.uses[key], nil
     if not uses then
         uses, why = fetch_words(model, shared_text.join(unit_scripts.LINKS, USES), services, found, 1)

@@ -95,6 +95,7 @@ resource.configure {
 ---   0
 
 ---@class Resource: ResourceSpec  a validated spec, whose commands are request tables with an `effect`, or functions
+---@field is_required? boolean  a service that must run on all nodes; Baton does not move it
 ---@field original? Resource  the resource of which this is a temporary copy
 
 local KEYS = {

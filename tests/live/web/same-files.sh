@@ -8,7 +8,7 @@ web_up
 on_both 'cd /etc/nginx; echo "open sesame" >secret; chmod 600 secret; touch -d yesterday secret nginx.conf sites-*/default'
 on server01 'systemctl start nginx'
 require "the site is guarded" new --unit nginx --same-files /etc/nginx
-preflight() { lab_baton preflight --json | jq -r '.. | strings' >"$LAB_DIR/said"; }
+preflight() { lab_baton preflight --json | jq -r '.groups[].checks[] | select(.outcome != "ok") | .. | strings' >"$LAB_DIR/said"; }
 
 on server01 'cd /etc/nginx; sed -i "s,^\troot .*,\troot /s3cret;\n\tgzip off;," sites-available/default'
 preflight
@@ -23,6 +23,8 @@ check "a private file shows only numbers" has_said 'secret: the content differs 
 on server02 'echo "open sesame" >/etc/nginx/secret'
 preflight
 check "a pass ends the finding" not has_said 'the content differs'
+# A finding that batond still has would stand while the next comparison has no result.
+check "... in batond too" wait_for lab_status 'all(.readiness.checks[] | select(.name == "same-files"); .outcome == "ok")'
 
 on_both 'install -d -o www-data /etc/nginx/theirs; ln -s /etc/notes /etc/nginx/theirs/link; uname -n | md5sum | install -m 600 /dev/stdin /etc/notes'
 on server01 'echo "HiddenWord and more" >>/etc/notes'

@@ -6,6 +6,8 @@
 
 #include <string.h>
 
+#define CHECK_OPEN_FILES "local-data" /* see lua/readiness/open_files.lua */
+
 static const json_t *get_checks(const json_t *group)
 {
     return json_object_get(json_object_get(group, "readiness"), "checks");
@@ -76,7 +78,7 @@ bool new_check_data(struct wizard *wizard, const json_t *group)
 {
     const char *name = json_text_at(group, "name");
     const char *finding = json_text_at(json_object_get(group, "data"), "finding");
-    const json_t *open_files = json_find_item(get_checks(group), "name", "local-data");
+    const json_t *open_files = json_find_item(get_checks(group), "name", CHECK_OPEN_FILES);
     bool is_observed = json_bool_at(json_object_get(group, "data"), "observed");
 
     if (finding[0] != '\0') {
