@@ -210,7 +210,8 @@ end
 ---@return string?
 local function find_other_host(node, host, port, request)
     if remote.is_windows(node) then
-        local target = request.connect_to or request.host
+        local url = request.url or ""
+        local target = request.connect_to or request.host or url:match "^%a+://%[(.-)%]" or url:match "^%a+://([^/:]+)"
         return target ~= host and target or nil
     end
     local result = node:exec { command = { "sh", "-c", tostring(WILDCARD), "sh", host, tostring(port) },

@@ -131,4 +131,16 @@ test("behind a blocked port, the node tests the page and the mail", function()
     end
 end)
 
+test("a Windows node tries the cluster's address, at which alone its service listens", function()
+    for _, request in ipairs { { host = "10.9.0.100" }, { url = "http://10.9.0.100:80/" } } do
+        local host = minihost.new {}
+        host.require("windows_ports").connect = function(_, _, address)
+            return address == "10.9.0.100" and { ok = true } or { code = REFUSED }
+        end
+        local node = host.node("owner", { transport = "winrm" })
+        local result, _, address = host.require "node_probe".run_locally(node, "10.9.0.1", 80, {}, request)
+        equal({ result.ok, address }, { true, "10.9.0.100" })
+    end
+end)
+
 minihost.finish()
