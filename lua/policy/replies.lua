@@ -112,11 +112,10 @@ for _, text in ipairs { " 5.1.1 ", " 4.1.1 ", " 5.1.6 ", " 4.1.6 ", "no such use
     table.insert(MAIL_REFUSALS, 1, row(400, 999, "no_mailbox", { request = "passed", text = text }))
 end
 
---- Whom a mail server's refusal concerns. The first row that matches counts.
----@alias RefusalScope
----| "all"        any mail, and it may end by itself
----| "recipient"  it lasts for this recipient
----| "ordinary"   greylisting, a rate limit, a demand for a login (RFC 4954, 6) or a full mailbox (RFC 3463, 3.3)
+--- Whom a mail server's refusal concerns: "all" mail, which may end by itself; this "recipient", for good; or it is
+--- "ordinary": greylisting, a rate limit, a demand for a login (RFC 4954, 6) or a full mailbox (RFC 3463, 3.3).
+--- The first row that matches counts.
+---@alias RefusalScope "all"|"recipient"|"ordinary"
 
 -- Postfix denies relaying with 454, and with milter_default_action = reject says "550 5.5.0 Service unavailable".
 local SCOPES = {

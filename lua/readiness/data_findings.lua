@@ -13,7 +13,8 @@ local TEXT_BYTES_MAX = 400
 local SUBJECTS_MAX   = 20 -- of one finding
 local NAMED_MAX      = 3  -- of those, in its advice
 
----@enum (key) DataEvidence
+---@alias DataEvidence string  a key of GRADES
+
 local GRADES = {
     -- The group's own units keep lasting data there, on the active node.
     traced      = "local",    -- an observation has seen them write it

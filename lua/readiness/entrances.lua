@@ -19,7 +19,7 @@ local entrances = {}
 local SOURCE  = script_file "linux/mounts.sh" .. "\n" .. script_file "entrances/source.sh" .. "\n"
 local LIST    = shared_text.new(SOURCE .. script_file "entrances/list.sh")
 local COMPARE = shared_text.new(SOURCE .. script_file "entrances/compare.sh")
-local USES    = shared_text.new(script_file "entrances/uses.sh")
+local USES    = shared_text.new(remote.LIMIT .. script_file "entrances/uses.sh")
 
 local NAME = "same-links"
 local PARTIAL = 3 -- an exit code of list.sh

@@ -29,7 +29,8 @@ prepare_server() { install_service "$1" && run_on "$1" use_tls && month_record_u
 guard() { guard_service --fence fence_lab --set server01/plug=server01 --set server02/plug=server02; }
 
 machines_up
-groups_make_fence && lab_write server03 /usr/sbin/fence_lab 755 <"$LAB_DIR/fence_lab" || lab_broken "can't install the fence"
+groups_make_fence || lab_broken "can't make the fence"
+lab_write server03 /usr/sbin/fence_lab 755 <"$LAB_DIR/fence_lab" || lab_broken "can't install the fence"
 require "$TITLE is installed" lab_parallel "${LAB_NODES[*]}" prepare_server
 require "... with a certificate" month_issue_certificate
 [ -z "$QUEUE" ] || require "its queue is on the share" share_queue

@@ -53,6 +53,7 @@ guard() {
 }
 
 # The wizard also fails for local files that the administrator has yet to move or accept.
+# shellcheck disable=SC2119  # no options
 run_wizard() { guard_service || [ -n "$QUEUE$ACCEPTED" ]; }
 
 fill() {

@@ -65,6 +65,7 @@ prepare_data() {
 }
 
 guard() {
+    # shellcheck disable=SC2119  # no options
     guard_service 2>&1 | tee "$LAB_DIR/wizard"
     return "${PIPESTATUS[0]}"
 }

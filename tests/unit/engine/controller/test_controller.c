@@ -292,12 +292,12 @@ TEST(closed_tripwire_repeats_the_probe_at_once_until_it_is_conclusive)
 {
     start_with_tripwire();
     bring_down_resource("service", true);
-    sim_run_until(sim, 10600);
+    sim_run_until(sim, 10700); /* The node confirms the rejection, which could be a ban. */
     assert_trace_equals(
-        "  10.52 probe: smtp ok → fail: connection refused\n"
-        "  10.52 transition: server01 Active → Degraded: smtp failed 3/3: "
+        "  10.66 probe: smtp ok → fail: connection refused\n"
+        "  10.66 transition: server01 Active → Degraded: smtp failed 3/3: "
         "connection refused (mail.lua:18)\n"
-        "  10.52 down: the service on server01 failed the probe smtp: connection refused\n");
+        "  10.66 down: the service on server01 failed the probe smtp: connection refused\n");
     ck_assert_int_le(captured.observations, 4);
     sim_run_until(sim, 11900); /* from now on, one probe per interval */
     ck_assert_int_le(captured.observations, 4 + 2 * 3);
@@ -328,7 +328,7 @@ TEST(one_closed_connection_is_no_failure)
     ck_assert_int_eq(captured.observations, 1);
     sim_run_until(sim, 12500); /* the probes at 11 s and 12 s rearm the tripwire */
     bring_down_resource("service", true);
-    sim_run_until(sim, 12600);
+    sim_run_until(sim, 12700);
     assert_traced("server01 Active → Degraded: smtp failed 3/3");
     tear_down();
 }
@@ -351,7 +351,7 @@ TEST(tripwire_is_closed_while_the_probe_waits_and_a_crash_is_still_noticed_at_on
     sim_run_until(sim, 12100);
     ck_assert_int_eq(count_tripwires(), 0);
     bring_down_resource("service", true);
-    sim_run_until(sim, 12200);
+    sim_run_until(sim, 12300);
     assert_traced("server01 Active → Degraded: smtp failed 3/3");
     tear_down();
 }

@@ -229,7 +229,7 @@ TEST(postfix_moves_when_the_restart_does_not_help_and_moves_back)
 
 /* The status checks enter Lua 120 times, and the probe of the carrier 60. Other scripted probes
  * run too; those of the master process and the two kinds of queue twice each time, for a command.
- * That of the lookups adds 60, and that of the resolver 24.
+ * That of the lookups adds 60, that of the resolver 24, and the estimates of sessions 90.
  * Housekeeping, health, guards and remediation stay cached. A guard that needlessly reads an age
  * would run on each observation. */
 TEST(postfix_reevaluates_nothing_in_a_quiet_minute)
@@ -241,10 +241,11 @@ TEST(postfix_reevaluates_nothing_in_a_quiet_minute)
     before = policy_get_usage(controller_policy(controller)).entries;
     sim_run_until(sim, 120000);
     ck_assert_int_gt(policy_get_usage(controller_policy(controller)).entries - before, 200);
-    ck_assert_int_lt(policy_get_usage(controller_policy(controller)).entries - before, 430);
+    ck_assert_int_lt(policy_get_usage(controller_policy(controller)).entries - before, 520);
     tear_down();
 }
 
+/* The estimates of the sessions take half of these instructions. */
 TEST(unchanged_status_is_not_parsed_again)
 {
     int64_t before;
@@ -253,7 +254,7 @@ TEST(unchanged_status_is_not_parsed_again)
     start_postfix_hot_standby();
     before = policy_get_usage(controller_policy(controller)).instructions;
     sim_run_until(sim, 120000);
-    ck_assert_int_lt(policy_get_usage(controller_policy(controller)).instructions - before, 20000);
+    ck_assert_int_lt(policy_get_usage(controller_policy(controller)).instructions - before, 40000);
     tear_down();
 }
 

@@ -126,7 +126,7 @@ TEST(a_check_answers_with_its_advice)
         "checks = { check { name = 'a', advice = 'look there', run = function(node)\n"
         "    return node:exec { command = { 'fail' } } end },\n"
         "  check { name = 'b', on = 'group', run = function(node)\n"
-        "    return node == nil, 'no node', 'do this' end } }"));
+        "    return node == nil and 'question', 'no node', 'do this' end } }"));
     end = run_task(POLICY_CHECK, 0, 1);
     ck_assert_int_eq(end.result.outcome, GROUP_FAIL);
     ck_assert_str_eq(end.detail, "exit code 1");

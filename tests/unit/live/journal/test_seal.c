@@ -159,6 +159,7 @@ static void run_in_directory(const char *command)
     char line[sizeof bench.directory + 128];
 
     snprintf(line, sizeof line, "cd '%s' && %s", bench.directory, command);
+    /* NOLINTNEXTLINE(cert-env33-c): the test is about the real programs */
     ck_assert(system(line) == 0);
 }
 

@@ -1025,7 +1025,7 @@ TEST(every_fault_has_a_case)
         seen[sim_fault_definition(fault_cases[i].fault.kind)->lifted_by] = true;
     }
     seen[SIM_HIDE_PORTS] = true; /* tests/scenario/generic-address/firewall-hides-the-port.lua */
-    seen[SIM_BAN] = seen[SIM_FILTER_BATON] = true; /* that folder too */
+    seen[SIM_BAN] = seen[SIM_FILTER_BATON] = true;             /* that folder too */
     seen[SIM_CLOSE_FIREWALL] = seen[SIM_LOSE_RESOLVER] = true; /* tests/scenario/mail and hot */
     seen[SIM_LOSE_TABLES] = seen[SIM_DELETE_MAILBOX] = true;
     seen[SIM_REFUSE_MAIL] = seen[SIM_GREYLIST] = true; /* tests/scenario/hot */
