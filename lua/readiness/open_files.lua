@@ -51,10 +51,13 @@ end
 ---@param services Resource[]
 ---@return Result, OpenFile[], string?
 local function fetch_files(list, node, services)
-    local has_queue = tables.find(services, is_mail_server) ~= nil
+    local harmless_writes, has_queue = harmless.WRITES, ""
+    if tables.find(services, is_mail_server) then
+        harmless_writes, has_queue = harmless.COLD_WRITES, "yes"
+    end
     local command = service_processes.make_command(LOCAL_FILES, services,
         table.concat(findings.list_storage(list), "\n"), table.concat(findings.list_accepted(), "\n"),
-        has_queue and harmless.COLD_WRITES or harmless.WRITES, has_queue and "yes" or "")
+        harmless_writes, has_queue)
     local result = node:exec { command = command, timeout = 25, query = "local_files" }
     local files, hidden = {}, nil
     for line in (result.ok and result.out or ""):gmatch "[^\n]+" do

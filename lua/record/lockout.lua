@@ -90,7 +90,8 @@ function lockout.track(list, p, node, host, port)
     return episodes[key]
 end
 
---- Returns true if the port has recently answered on its node alone, and clients are not known to be locked out.
+--- Returns true if a filter may be blocking only Baton: the port has recently failed from the controller, but answered
+--- a probe from the node itself, and no check has shown that clients are blocked too.
 ---@param node Node
 ---@param port integer
 ---@param since? number  what counts as recent
